@@ -101,7 +101,8 @@ func (s *setup) chooseBackup() error {
 	return nil
 }
 
-// warnOfUnkept warns if the options ask to keep the log, the diff or a handover, but the run has nowhere to store it.
+// warnOfUnkept warns if the options ask to keep something that the run has nowhere to store: the log, the diff, or the
+// handover, which is the record of whether a retry is safe.
 func (s *setup) warnOfUnkept() {
 	const needs = " needs --job-name, --job-uid and the Secrets of the kubernetes backend"
 	if s.options.KeepLog && !s.canKeep() {

@@ -75,10 +75,10 @@ func (s *setup) openLocalResult(p *local.Project) error {
 	return s.steps.Report.Open(result.Open, o.Result)
 }
 
-// localDefaults finds the module's state, and replaces the default paths of the image contract by
-// those for a local run.
+// localDefaults finds the module's state. It replaces the default paths, which are those of a Job's container, by paths
+// for a local run.
 func (o *Options) localDefaults(log *slog.Logger) (h local.Home, err error) {
-	if err := home.CheckEnv(o.State); err != nil { // before it becomes part of a path
+	if err := home.CheckEnv(o.State); err != nil { // check the value of --state before it becomes part of a path
 		return h, fmt.Errorf("--state: %w", err)
 	}
 	if there, _ := workdir.Exists(DefaultBin); !there && slices.Equal(o.Bin, []string{DefaultBin}) {

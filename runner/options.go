@@ -13,7 +13,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// The defaults of the flags. Most paths are those of the image contract.
+// The defaults of the flags. Most paths are the fixed places in a module image and in a Job's container; see
+// [naming.RuntimePath] and the constants beside it.
 const (
 	DefaultBin         = naming.RuntimePath
 	DefaultModule      = naming.ModulePath

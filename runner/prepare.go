@@ -90,8 +90,9 @@ func (s *setup) claimer() workdir.Claimer {
 	return workdir.Claimer{Log: s.steps.Console.Logger, Stop: s.steps.Stop, Budget: s.steps.Budget, DryRun: s.options.DryRun}
 }
 
-// prepareRoot empties the working directory, lets fill put the root into it, and reads that. fill
-// returns [input.Sources.Origin].
+// prepareRoot empties the working directory, calls the function fill to put the root module into it, and reads that
+// module. A debug run does not empty the directory, so that earlier edits stay. The string that fill returns becomes
+// [input.Sources.Origin].
 func (s *setup) prepareRoot(ctx context.Context, fill func() (origin string, err error)) (err error) {
 	o := &s.options
 	if !s.profile.keepsEdits {

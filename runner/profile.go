@@ -21,7 +21,7 @@ type starter int
 const (
 	byUser       starter = iota // a user, in a Job of their own, with docker run, or in a shell
 	byLauncher                  // captf launch, or a controller
-	byCAPTF                     // CAPTF's own controller: the run has its dialect, and no Job name of a launcher
+	byCAPTF                     // CAPTF's own controller: the result has its format, and the Job is not a launcher's
 	locally                     // with --local
 	forDebugging                // the function Debug, for captf debug
 )

@@ -60,7 +60,7 @@ type frame interface {
 	State() string
 	// Recovered is called once the stale lock is released and the states of earlier runs are pushed.
 	Recovered(context.Context) error
-	// Conclude calls end with the error of the run, and then [report.Report.Finish].
+	// Conclude passes the error of the run to the function end, and then calls [report.Report.Finish].
 	Conclude(err error, end func(error) error) (*result.Result, error)
 }
 

@@ -13,11 +13,11 @@ type Reason string
 
 // The reasons. Those of the events that a runner sends about its own run are in docs/reference/library.md.
 const (
-	// JobSucceeded: a Job succeeded, and everything that follows from it is done.
+	// JobSucceeded: a Job succeeded, and its outcome is recorded.
 	JobSucceeded Reason = "JobSucceeded"
 	// JobFailed: a Job failed, or needs the attention of a person.
 	JobFailed Reason = "JobFailed"
-	// JobInterrupted: a Job was stopped by something outside of it; another attempt follows.
+	// JobInterrupted: a Job was stopped by something outside of it, such as an eviction, a cancel or its deadline.
 	JobInterrupted Reason = "JobInterrupted"
 	// ForceUnlocked: a Job was given the ID of a lock whose holder is dead.
 	ForceUnlocked Reason = "ForceUnlocked"

@@ -109,7 +109,7 @@ func (d *Document) keepAdvice() []Advice {
 	return []Advice{{Keep, text}}
 }
 
-// instances returns the addresses of the managed instances for which is returns true.
+// instances returns the addresses of the managed instances that satisfy the predicate.
 func (d *Document) instances(is func(Instance) bool) []string {
 	var all []string
 	for _, r := range d.Resources {

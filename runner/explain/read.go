@@ -139,7 +139,8 @@ func (d *Document) neededBy() {
 	}
 }
 
-// count groups the resources by name, largest group first.
+// count groups the resources by the string that the function returns for each, such as its type. The group with the
+// most instances comes first.
 func (d *Document) count(name func(Resource) string) []Count {
 	groups := map[string]*Count{}
 	for _, r := range d.Resources {

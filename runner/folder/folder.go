@@ -88,10 +88,10 @@ type Options struct {
 	Variables []root.VarFile
 	// Unknown names the variables whose values only the Job sees. A name may end in *.
 	Unknown []string
-	// Name is the name that the root module's folder gets in the Job, if the configuration can see that name. If Name
-	// is empty, the folder keeps its own name if anything outside it is uploaded, and is otherwise called "root". If
-	// Name is "root", a folder that needs nothing from outside is uploaded without its repository, and is the top of
-	// the upload.
+	// Name is the name that the root module's folder gets in the Job. It has an effect only if the configuration can
+	// see that name, or calls a module from elsewhere, which might see it. Otherwise, and if Name is empty, the folder
+	// keeps its own name if anything outside it is uploaded, and is otherwise called "root". If Name is "root", a
+	// folder that needs nothing from outside is uploaded without its repository, and is the top of the upload.
 	Name string
 }
 
@@ -139,7 +139,12 @@ func (o Options) Pack(dir string) (Upload, error) {
 	return u, nil
 }
 
-// layout returns the function that gives each path its name in the archive. The root's folder gets rootName.
+// layout returns the function that gives each path its name in the archive.
+//
+// The root module's folder is renamed to rootName only if that is not empty and the name may matter: the configuration
+// can see it (usage.Name), or calls a module that is not on this machine (usage.Remote). Otherwise each name is simply
+// relative to the topmost directory of the upload. The same holds if the root module's folder is that directory and
+// rootName is runflag.TopFolder, because a Job unpacks the archive into a folder of that name.
 func (t *tree) layout(rootName string) (func(path string) string, error) {
 	top := t.top()
 	if rootName == "" || top == t.root && rootName == runflag.TopFolder || !t.usage.Name && !t.usage.Remote {
@@ -211,8 +216,8 @@ func (t *tree) contents() (map[string][]byte, error) {
 	return files, nil
 }
 
-// write writes the entries as a gzipped tar archive, in which name gives each path its name. The archive has neither
-// times nor owners, so that equal folders give equal bytes.
+// write writes the entries as a gzipped tar archive. The function name returns the name in the archive for each path.
+// The archive has neither times nor owners, so that equal folders give equal bytes.
 func (t *tree) write(w io.Writer, name func(path string) string) error {
 	compressed := gzip.NewWriter(w)
 	out := tar.NewWriter(compressed)

@@ -41,7 +41,8 @@ func (t *tree) checkUnknown() error {
 
 // checkHanded refuses a root module that passes a folder to a module which is not on this machine, if the Job gets only
 // a part of that folder. The module might list the folder, and silently miss files. An argument that is just "." or
-// ".." is often not meant as a path, so it is not refused, and only appears in [Upload.Omitted].
+// ".." is often not meant as a path, so it is not refused, and only appears in [Upload.Omitted]. Any --include turns
+// the check off.
 func (t *tree) checkHanded() error {
 	if len(t.included) > 0 {
 		return nil

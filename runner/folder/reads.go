@@ -44,9 +44,14 @@ func (t *tree) addReads() error {
 	return nil
 }
 
-// checkFixed refuses a root module that looks for files of this machine by an absolute path, which in a Job leads to
-// another place. It allows a single file outside the repository, because such a file may be meant to be missing in a
-// Job, as a kubeconfig is.
+// checkFixed refuses a root module that looks for files of this machine by an absolute path, as with fileset or
+// fileexists. In a Job that path leads to another place, and the files would be missed without an error. It allows:
+//
+//   - a path that does not exist on this machine, or an empty folder;
+//   - a read that fails with an error if its file is missing;
+//   - a single file outside the repository, which may be meant to be missing in a Job, as a kubeconfig is;
+//   - a folder outside the repository and the home directory, if --include names the root module's folder, which
+//     confirms that the image has the files.
 func (t *tree) checkFixed(read usage.Read) error {
 	path, err := filepath.EvalSymlinks(read.Path)
 	// the path is meant for the image, or a missing file fails the run with an error

@@ -33,8 +33,8 @@ type Finding struct {
 	Message string `json:"message"`
 }
 
-// Check runs all checks. If run is true, it also starts the runtime to see that it works, unless
-// the image is for another platform.
+// Check runs all checks. If its second argument is true, it also starts the runtime to see that it works, unless the
+// image is for another platform.
 func (i *Image) Check(ctx context.Context, run bool) (all []Finding) {
 	version, findings := i.checkRuntime(ctx, run)
 	all = append(all, findings...)

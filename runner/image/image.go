@@ -70,8 +70,8 @@ func look(opened v1.Image, dir string) (*Image, error) {
 	return i, i.readLinked(opened)
 }
 
-// read reads the files as a container would see them, and copies the content of those that want
-// selects.
+// read reads the files as a container would see them. It copies the content of each file for which the function want
+// returns true.
 func (i *Image) read(opened v1.Image, want func(name string) bool) error {
 	flat := mutate.Extract(opened)
 	defer flat.Close()

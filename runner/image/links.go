@@ -68,8 +68,8 @@ func (i *Image) tree(dir string) map[string]seen {
 	return all
 }
 
-// grow adds name and everything below it to all. above has the directories that contain name. grow does not descend
-// into one of them again, because a link may lead back to it.
+// grow adds the path name, and everything below it, to the map all. The parameter above has the directories that
+// contain the path. grow does not descend into one of them again, because a link may lead back to it.
 func (i *Image) grow(all map[string]seen, children map[string][]string, name string, above []string) {
 	real, f, ok := i.resolve(name)
 	all[name] = seen{File: f, real: real, broken: !ok}

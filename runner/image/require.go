@@ -93,7 +93,8 @@ func scan(dir, kind string) (*root.Module, error) {
 	return root.Scan(dir)
 }
 
-// module reads a module and the local modules that it calls. Their paths must not leave top.
+// module reads the module in dir and the local modules that it calls. A call of a module outside the directory top is
+// an error.
 func (r *reader) module(dir, top string) error {
 	if r.seen[dir] {
 		return nil

@@ -215,8 +215,8 @@ func (r Run) BegunFirst() []Entry {
 // Empty reports whether the run has left nothing to recover: no entry, no rescued state and no copy of the state.
 func (r Run) Empty() bool { return r.Rescue == "" && r.Copy == Copy{} && len(r.Entries) == 0 }
 
-// Pending reports whether the next run has anything to recover. It is false if the journal has only Unknown entries
-// that runs report, but no longer search for.
+// Pending reports whether the next run has anything to recover: a rescued state, a copy of the state, or an entry. An
+// Unknown entry does not count if runs only report it: if it has neither Search nor Triggered.
 func (j Journal) Pending() bool {
 	return slices.ContainsFunc(j.Runs, func(r Run) bool {
 		return r.Rescue != "" || r.Copy != Copy{} || slices.ContainsFunc(r.Entries, func(e Entry) bool { return e.Status != Unknown || e.Search || e.Triggered })

@@ -41,8 +41,8 @@ func (h *Handle) Read(ctx context.Context) (Journal, error) {
 	return h.journal, nil
 }
 
-// Update stores what change makes of the journal, unless it returns an error. After a conflict it
-// calls change again, with the newer journal, until ctx ends.
+// Update calls the function change to edit the journal, and stores the result unless the function returns an error.
+// After a conflict it calls the function again, with the newer journal, until ctx ends.
 func (h *Handle) Update(ctx context.Context, change func(*Journal) error) error {
 	return swap.Repeat(ctx, func() (err error) {
 		if !h.current {

@@ -162,8 +162,9 @@ func annotationPatch(version string, annotations map[string]string) []byte {
 	return patch
 }
 
-// refusedForGood reports whether the API server has rejected the request, so that it cannot take
-// effect later.
+// refusedForGood reports whether the API server has rejected a request in a way that a retry would not change, and so
+// that the request cannot take effect later. That is every 4xx status except a timeout, a conflict and "too many
+// requests".
 func refusedForGood(err error) bool {
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) {

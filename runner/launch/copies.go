@@ -43,7 +43,8 @@ func (r Run) original() original.Job {
 }
 
 // recordOriginal writes a new Job's own UID into its annotations. A copy of the Job keeps the annotation but gets a new
-// UID, which is how launchers recognise it. If the write fails, the booking adds the annotation later.
+// UID, which is how launchers recognise it. If the write fails, the annotation is added later, together with the Job's
+// outcome.
 func (p *pass) recordOriginal(ctx context.Context, r Run) {
 	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}}}`, r.UID, jobmark.Original, r.original().Encode())
 	p.optionally(ctx, "the job's UID could not be recorded on it", func(ctx context.Context) error {

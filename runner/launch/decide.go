@@ -16,8 +16,9 @@ import (
 // noLockVersion is the version of a lock Lease that does not exist.
 const noLockVersion = "none"
 
-// decide returns what a pass has to do. It is a pure function. The first rule that applies wins:
-// book finished Jobs, leave a running Job alone, and then everything that prevents a new one.
+// decide returns what a pass has to do. It is a pure function. The first rule that applies wins: record the outcomes of
+// finished Jobs, leave a running Job alone, and then each rule that prevents a new Job. If no rule applies, the
+// decision is to start a Job.
 func decide(o Observed) Decision {
 	matched := firstMatch(o, recordFinishedJobs, followActiveJob, nothingToStart, refuseMisplaced, refuseRestoreElsewhere, cleanUpAfterDestroy, refuseUntilFixed, waitForBackoffOrLock)
 	if matched != nil {
@@ -191,8 +192,9 @@ func untrusted(o Observed) (state.Reason, bool) {
 	return state.Unavailable, true
 }
 
-// waitForBackoffOrLock returns the decision to wait if the backoff after a failure has not passed, or if the state lock
-// is held. Otherwise it returns nil.
+// waitForBackoffOrLock returns the decision to wait if the backoff after a failure has not passed, or if the pass has
+// to wait for the state lock. Otherwise it returns nil. A person's answer to a question of the failed run ends the
+// backoff.
 func waitForBackoffOrLock(o Observed) *Decision {
 	n, last := failures(o.ofDesired())
 	left := last.Add(Backoff(n)).Sub(o.Now)
@@ -202,8 +204,9 @@ func waitForBackoffOrLock(o Observed) *Decision {
 			Message: fmt.Sprintf("%s failed %d times: next attempt in %s", o.Desired.Op, n, left.Round(time.Second)),
 		}
 	}
-	// A foreign lock is usually left for the Job to wait for. The exception is an unclaimed state: an empty one without
-	// the object's labels, which the launcher would claim for the object. The holder of the lock may be filling it.
+	// If the holder of the lock is not one of the object's Jobs, the new Job starts and waits for the lock itself,
+	// unless WaitForForeignLock is set. The pass also waits if the state is unclaimed: an empty one without the
+	// object's labels, which the launcher would claim for the object. The holder of the lock may be filling it.
 	isForeign := o.Lock != nil && o.Lock.Verdict == lock.Foreign
 	if isForeign && !o.WaitForForeignLock && !o.State.Unclaimed {
 		return nil // the Job itself waits for the lock
@@ -246,9 +249,10 @@ func Backoff(n int) time.Duration {
 	return min(d, maxDelay)
 }
 
-// failures returns the number of failed attempts since the last success, and when the last one
-// ended. Runs that were interrupted, blocked or found another plan neither count nor reset the
-// count. All runs have the same operation, inputs hash and tick, oldest first.
+// failures returns the number of failed attempts since the last success, and when the last failed attempt ended.
+// [Outcome.Counts] says which runs count as failed. Other unsuccessful runs, such as one that was evicted, was blocked
+// or found another plan, neither count nor reset the count. The runs must be attempts at the same [Desired], oldest
+// first.
 func failures(runs []Run) (n int, last time.Time) {
 	for _, r := range runs {
 		switch {

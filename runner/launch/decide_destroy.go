@@ -16,9 +16,13 @@ import (
 // shows it, unless someone writes the state in between.
 const maxDestroys = 3
 
-// cleanUpAfterDestroy decides what follows if a full destroy is desired. It returns Cleanup once a destroy has
-// succeeded or there is nothing to destroy, and a refusal if resources may be left that no further destroy would find.
-// It returns nil if a destroy has to run, or none is desired.
+// cleanUpAfterDestroy decides what follows if a full destroy is desired. It returns:
+//
+//   - Cleanup once a destroy has succeeded or there is nothing to destroy, or Wait if somebody may still be using
+//     the state lock;
+//   - a refusal if resources may be left that no further destroy would find;
+//   - Idle if [Desired.Once] forbids another destroy;
+//   - nil if a destroy has to run, or none is desired.
 func cleanUpAfterDestroy(o Observed) *Decision {
 	jobHasToLook := o.mayHaveUnseenResources() && len(o.ofDesired()) == 0
 	if !o.Desired.ends() || jobHasToLook {
@@ -52,9 +56,10 @@ func cleanUpAfterDestroy(o Observed) *Decision {
 	return nil
 }
 
-// destroyed reports whether a destroy succeeded, no other run changed anything since, and the state
-// is empty. An encrypted state counts as empty if the destroy did not change it, because it found
-// nothing to destroy: every write encrypts the state anew, and so changes it.
+// destroyed reports whether a destroy succeeded, no other run changed anything since, and the state is empty or gone.
+// An encrypted state counts as empty if the destroy did not change it, because it found nothing to destroy: every write
+// encrypts the state anew, and so changes it. A state in the root module's own backend cannot be read here, so it
+// counts as empty if the destroy is the one that is desired now.
 func (o Observed) destroyed() bool {
 	last := o.lastWriter()
 	if last == nil || !last.ends() || last.verdict() != Succeeded {

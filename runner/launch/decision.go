@@ -44,7 +44,7 @@ type Decision struct {
 	// After is how long to wait before the next pass, if the decision itself determines that.
 	// Otherwise it is 0; see [Report.Again] and [Report.After].
 	After time.Duration
-	// Book has the runs to book, oldest first.
+	// Book has the finished runs whose outcomes the action Book has to record and act upon, oldest first.
 	Book []Run
 	// Run is the active run.
 	Run *Run
@@ -99,7 +99,8 @@ const (
 	answerAfter = 30 * time.Second
 	lockAfter   = 15 * time.Second
 	podAfter    = 5 * time.Second
-	// a cluster that waits for its machines has to ask for its lease every lease.Grace/2
+	// This must be at most lease.Grace/2: a Cluster API cluster that waits for the Jobs of its machines keeps its claim
+	// on the lease only if it asks that often.
 	leaseAfter   = 10 * time.Second
 	calledAfter  = 5 * time.Minute // only a fallback: the watch wakes an object as soon as it may start a Job
 	changedAfter = time.Second
@@ -122,9 +123,9 @@ func waitForRoot(message string) *Decision {
 // The decisions below overrule [decide]. They depend on what other launchers do at the same time, which a pass finds
 // out only while it carries out its decision.
 
-// atJobLimit is the decision to wait if the namespace already has limit running Jobs. A watch triggers a pass as soon
-// as a slot is free for the object. Without a watch, the next pass is due sooner, because a free slot is kept for the
-// object only for a short time.
+// atJobLimit is the decision to wait because the namespace has as many running Jobs as the limit allows. If the
+// launcher has a watch, that triggers a pass as soon as the object may start its Job. Without a watch, the next pass is
+// due sooner, because room for a Job is kept for the waiting object only for a short time.
 func atJobLimit(o Observed, limit int, watched bool) Decision {
 	d := Decision{Action: Wait, Reason: ReasonTooManyJobs, After: leaseAfter,
 		Message: fmt.Sprintf("%s is due, but the namespace is at its limit of running jobs (%d)", o.Desired.Op, limit)}
@@ -139,9 +140,9 @@ func waitForLease(reason lease.Reason, jobs []string) Decision {
 	return Decision{Action: Wait, Reason: string(reason), Message: fmt.Sprintf("waiting for %v", jobs), After: leaseAfter}
 }
 
-// overtaken returns the decision to start over if the object's Jobs, now, differ from those that the pass has observed,
-// and otherwise nil. Once the leases are held, no other launcher can create a Job. But a Job that was created before
-// then may have done what this pass has decided, or something newer.
+// overtaken compares the runs that the pass has observed with a fresh list of them, the parameter now. If they differ,
+// it returns the decision to start over, and otherwise nil. Once the leases are held, no other launcher can create a
+// Job. But a Job that was created before then may have done what this pass has decided, or something newer.
 func overtaken(o Observed, now []Run) *Decision {
 	if slices.EqualFunc(now, o.Runs, func(a, b Run) bool { return a.UID == b.UID && a.Booked == b.Booked }) {
 		return nil

@@ -101,7 +101,7 @@ func (c Clients) evidence(ctx context.Context, w workload) (Evidence, error) {
 	return e, err
 }
 
-// configMap returns nil if there is none of this name.
+// configMap returns the ConfigMap with this name, or nil if it does not exist.
 func (c Clients) configMap(ctx context.Context, name string) (*corev1.ConfigMap, error) {
 	found, err := c.ConfigMaps.Get(ctx, name, metav1.GetOptions{})
 	switch {

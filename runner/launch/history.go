@@ -37,7 +37,7 @@ func (s Success) nextTick() string { return fmt.Sprintf("%s@%d", s.Job, s.At.Uni
 
 func historyKey(op naming.Op) string { return "captf.io/last-" + string(op) }
 
-// has reports whether the last success of d.Op had the inputs hash, the tick and the scope of d.
+// has reports whether the last success of d.Op had the InputsHash, the Tick and the Scope of d.
 func (h History) has(d Desired) bool {
 	s, ok := h[d.Op]
 	return ok && s.InputsHash == d.InputsHash && s.Tick == d.Tick && scopeMark(s.Scope) == scopeMark(d.Scope)
@@ -84,7 +84,9 @@ func (r Run) stateAnnotations(baseHash string) map[string]string {
 	if hash != "" {
 		all[state.AnnotationInputsHash] = hash
 	}
-	if r.verdict() != Succeeded || r.Owner.UID == "" { // a run by hand must not displace the controller's tick
+	// A run that a person has started gets no entry in the History. It would replace the entry of the controller's run,
+	// whose [Desired.Tick] would then seem to be due again.
+	if r.verdict() != Succeeded || r.Owner.UID == "" {
 		return all
 	}
 	s := Success{Job: r.Name, At: r.FinishedAt.UTC(), InputsHash: r.InputsHash, Tick: r.Tick, Scope: r.Scope}

@@ -35,8 +35,9 @@ type Launcher struct {
 	Policy func(ctx context.Context, order Order) error
 	// Metrics records what happens. It may be nil.
 	Metrics Recorder
-	// Keep is how many booked Jobs of each operation are kept: 0 means [KeepJobs], and values below
-	// 6 mean 6. Beyond those, up to 100 plans that have not been applied stay for 14 days.
+	// Keep is how many finished Jobs of each operation are kept: 0 means [KeepJobs], and values below 6 mean 6. Beyond
+	// that number, the Jobs of up to 100 plans that have not been applied stay for 14 days. A Job also stays while a
+	// pass still needs it, for example because its outcome is not recorded or its state is not saved.
 	Keep int
 	// MaxRunning is how many Jobs may run in the namespace at once; 0 means any number. The object that has waited
 	// longest starts next. The limit and the order are exact for the passes of one launcher. With n launchers, the
@@ -58,7 +59,8 @@ type Report struct {
 	Decision Decision
 	// Created is the name of the Job that was created, empty if none was.
 	Created string
-	// Booked has the runs that this pass has booked. Each run is in the report of only one pass.
+	// Booked has the finished runs whose outcomes this pass has recorded and acted upon. Each run is in the report of
+	// only one pass.
 	Booked []Run
 	// Gone is true if the object may be deleted now: its state was deleted after a destroy, or is kept without an
 	// owner.
@@ -77,7 +79,8 @@ type Report struct {
 	After time.Duration
 }
 
-// Last returns the newest booked run of what is desired, or nil if there is none.
+// Last returns the newest run of d that has finished and whose outcome is recorded and acted upon (see [Run.Booked]),
+// or nil if there is none.
 func (r Report) Last(d Desired) *Run {
 	for i := len(r.Runs) - 1; i >= 0; i-- {
 		if r.Runs[i].same(d) && r.Runs[i].Booked {

@@ -47,7 +47,8 @@ func (c Clients) identity(ctx context.Context, s Spec) (naming.Object, error) {
 }
 
 // namesake returns a refusal if the other state with the object's name has resources that the pass would create a
-// second time, or abandon. Otherwise it returns nil.
+// second time, or abandon. With [Spec.TakeOver], it also refuses if the launched stack cannot be taken over. Otherwise
+// it returns nil.
 func (p *pass) namesake(ctx context.Context) (*Decision, error) {
 	s := p.spec.Spec
 	if s.TakeOver {

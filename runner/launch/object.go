@@ -34,8 +34,9 @@ type Object interface {
 type Completer interface {
 	Object
 	// Complete returns the template and the files to use in place of the results of Template and Files. It is called
-	// when a Job is due and all earlier Jobs are booked. last is the record of the last apply, or nil if there is none.
-	// now summarises the current state, and is nil if the state cannot be read.
+	// when a Job is due and the outcomes of all earlier Jobs are recorded. The parameter last is the record of the last
+	// apply, or nil if there is none. The parameter now summarises the current state, and is nil if the state cannot be
+	// read.
 	Complete(last *Record, now *state.Summary) (Template, map[string][]byte, error)
 }
 
@@ -53,7 +54,7 @@ type Desired struct {
 	Tick string
 	// Once prevents further attempts after a failed one.
 	Once bool
-	// Paused prevents new Jobs. A Job that is already running continues and is booked.
+	// Paused prevents new Jobs. A Job that is already running continues, and its outcome is recorded as usual.
 	Paused bool
 	// Release lets the object be deleted without a destroy, once no Job runs. Op must be empty then. Only a [Schedule]
 	// sets it.
@@ -104,7 +105,8 @@ func (d Desired) writes() bool {
 	return statecmd.Writes(d.Op, c)
 }
 
-// mutates reports whether op changes resources.
+// mutates reports whether op changes the resources, as an apply or a destroy does, or replaces their state, as a
+// restore does.
 func mutates(op naming.Op) bool {
 	return op == naming.Apply || op == naming.Destroy || op == naming.Restore
 }

@@ -26,10 +26,10 @@ type Observed struct {
 	Disowning bool
 	// Runs has the object's existing Jobs, oldest first.
 	Runs []Run
-	// Lock is the verdict on the state's lock. It is nil while a Job is active or not booked.
+	// Lock is the verdict on the state's lock. It is nil until every Job has ended and its outcome is recorded.
 	Lock  *lock.Finding
 	State StateView
-	// History is empty while a Job is active or not booked.
+	// History is empty until every Job has ended and its outcome is recorded.
 	History History
 	// Copy describes the backup to restore. It is set only if a restore is due.
 	Copy CopyView
@@ -72,7 +72,8 @@ type StateView struct {
 	// [Observed.Disowning] it is true if a chunk has one.
 	Orphaned bool
 	// Owned is true if any Secret of the state has an owner reference to the object. Booked is true if the state has an
-	// inputs hash, which shows that a run was booked on it. Both are known even if the state cannot be read.
+	// inputs hash, which a launcher writes onto it when it records the outcome of a run. Both are known even if the
+	// state cannot be read.
 	Owned, Booked bool
 
 	// Encrypted is true for an encrypted state, even if Err names something worse.
@@ -175,7 +176,7 @@ func (o Observed) mayHaveUnseenResources() bool {
 	return o.State.elsewhere() || mayBeElsewhere
 }
 
-// ofDesired returns the runs with the desired operation, inputs hash, tick and scope, oldest first.
+// ofDesired returns the runs with the Op, InputsHash, Tick and Scope of o.Desired, oldest first.
 func (o Observed) ofDesired() []Run {
 	var runs []Run
 	for _, r := range o.Runs {
@@ -186,7 +187,7 @@ func (o Observed) ofDesired() []Run {
 	return runs
 }
 
-// lastWriter returns the newest run that changed resources, or was meant to.
+// lastWriter returns the newest apply, destroy or restore, whether or not it has succeeded, or nil if there is none.
 func (o Observed) lastWriter() *Run {
 	for i := len(o.Runs) - 1; i >= 0; i-- {
 		if mutates(o.Runs[i].Op) {
@@ -304,8 +305,9 @@ func (o Observed) baseHash() string {
 	return o.Copy.InputsHash
 }
 
-// prunable returns the booked Jobs beyond the newest keep of each operation. It leaves out what
-// decisions still need: runs whose state is not saved, and the last successful restore.
+// prunable returns the runs whose Jobs may be deleted. The parameter keep is how many of the newest Jobs of each
+// operation stay. An older Job also stays if its outcome is not yet recorded and acted upon, or if it is still needed:
+// a run whose state is not saved, the last successful restore, and the runs of [Observed.forReview].
 func (o Observed) prunable(keep int) []Run {
 	var old []Run
 	restored := lastRestore(o.Runs)

@@ -299,9 +299,14 @@ func (o Order) eventObject() string {
 }
 
 // env returns the environment of the runner's container. Options that an older runner may safely ignore are set here,
-// because it would fail on an unknown flag. A runner that ignores them saves no log and no checkpoints, reads no
-// receipts, pins no providers, gives p2 hashes, lets a hash be used again, and stops only once for an interrupted
-// update. It also refuses both a root with another backend and a state.Pointer by itself.
+// because it would fail on an unknown flag. A runner that ignores them:
+//
+//   - saves no log, and does not save the state after each resource;
+//   - does not look in the providers' debug log for proof of what an apply has created;
+//   - pins no providers;
+//   - gives plan hashes in the older format "p2:", and lets an approved hash be used again;
+//   - stops only once for an interrupted update;
+//   - refuses a root module with another backend, and a state that is only a state.Pointer to such a backend.
 func (o Order) env() []corev1.EnvVar {
 	env := []corev1.EnvVar{{Name: runflag.KeepLog.Env(), Value: "true"}}
 	if o.Desired.Op == naming.Apply {

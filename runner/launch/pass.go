@@ -77,8 +77,8 @@ func (l *Launcher) passOver(o Object, read reader.Reader) *pass {
 // attempt runs a pass with the session's cheapest reader, which may use a watch. If the pass finds that the watch is no
 // sufficient basis for its action, attempt repeats the pass with live lists.
 func attempt(ctx context.Context, session *reader.Session, newPass func(reader.Reader) *pass) (p *pass, err error) {
-	// The repeated pass inherits the slot for a Job. If it had to queue again, an object would never start while the
-	// watch is slow.
+	// The repeated pass inherits the reservation under [Launcher.MaxRunning]. If it had to queue again, an object would
+	// never start while the watch is slow.
 	var reserved slot
 	for _, read := range session.Readers() {
 		p = newPass(read)
@@ -170,9 +170,10 @@ func (p *pass) gatherAndDecide(ctx context.Context) (Decision, error) {
 	return p.nextStep.refine(decide(p.seen)), nil
 }
 
-// idle tries to complete a pass of [Launcher.Reconcile] with GET requests only, and reports whether it could, which is
-// if nothing is due. For a list the API server goes through the whole namespace, so lists would make n idle objects
-// cost n². It reports false after an error too: the full pass that follows finds the error again.
+// idle tries to complete a pass of [Launcher.Reconcile] with GET requests only, and reports whether it could. It can in
+// the usual case: the inputs are applied, the state is not empty, nothing is due, and no question for a person can be
+// open. For a list the API server goes through the whole namespace, so lists would make n idle objects cost n². It
+// reports false after an error too: the full pass that follows finds the error again.
 func (p *pass) idle(ctx context.Context) bool {
 	// A Job holds the run lease from before it is created until its outcome is on the state.
 	_, err := p.Clients.Leases.Get(ctx, naming.RunLease(naming.Suffix(p.id)), metav1.GetOptions{})

@@ -39,7 +39,8 @@ func (p *pass) bookAll(ctx context.Context) error {
 		p.report.Decision.Book[i].Outcome = r.Outcome
 		if errors.Is(err, errMoved) {
 			p.report.After = changedAfter
-			return nil // the other launcher continues, or the next pass does
+			// another launcher has changed the Job or the state; that launcher continues, or the next pass does
+			return nil
 		}
 		if err != nil {
 			return fmt.Errorf("job %s: %w", r.Name, err)
@@ -65,7 +66,7 @@ func (c Clients) deleteJobs(ctx context.Context, runs []Run) error {
 	return nil
 }
 
-// booking is the part of a pass that books one run.
+// booking is the part of a pass that records the outcome of one finished run, and does all that follows from it.
 type booking struct {
 	*pass
 	Run *Run
@@ -73,8 +74,8 @@ type booking struct {
 	lockLease *coordinationv1.Lease
 }
 
-// book takes the steps in order. Each can be repeated without changing anything, and the last one marks
-// the run as booked.
+// book takes the steps for one finished run in order. Each step can be repeated without changing anything. At the end,
+// book sets [AnnotationBooked] on the Job, so that later passes skip the run.
 func (b *booking) book(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{b.recordOutcome, b.keepState, b.sendEvents, b.keepRoot, b.dropOldPlanJSON, b.liftRequirement, b.releaseLeases, b.recordEnd, b.stopSidecars} {
 		if err := step(ctx); err != nil {
@@ -118,7 +119,7 @@ func (b *booking) recordOutcome(ctx context.Context) error {
 }
 
 // keepState makes the object an owner of the state that the run has written, updates the state's annotations, and backs
-// it up. A run that never held the lock has written nothing, and gets no backup.
+// it up. It does nothing after a plan. A run that never held the lock has written nothing, and gets no backup.
 func (b *booking) keepState(ctx context.Context) (err error) {
 	r := b.Run
 	if r.Op == naming.Plan {
@@ -171,7 +172,8 @@ func (b *booking) adopt(ctx context.Context) error {
 	adoption.Lock = b.lockLease
 	done, err := b.Clients.chunks().Adopt(ctx, b.set, adoption)
 	switch {
-	case errors.Is(err, state.Mislabelled): // the next pass reports this; booking must not wait for a person
+	// The next pass reports this. The remaining steps for the run must not wait until a person has fixed the labels.
+	case errors.Is(err, state.Mislabelled):
 		b.log().Warn("the state could not be adopted", "object", b.id.String(), "job", r.Name, "error", err)
 		return nil
 	case err != nil:

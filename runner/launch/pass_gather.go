@@ -54,11 +54,12 @@ func (p *pass) gatherRuns(ctx context.Context) error {
 	return p.Launcher.Clients.settle(ctx, p.id, p.seen.Runs, p.workloads)
 }
 
-// requireToBook returns reader.ErrUnproven if a run has to be booked, and the reader's lists may be too old for that.
+// requireToBook returns reader.ErrUnproven if the outcome of a finished run has yet to be recorded and acted upon, and
+// the reader's lists may be too old for that.
 //
-// Only a plain success can be booked from a watch. Its pod must be there with the result, or the result would be lost.
-// And the Job must have no outcome yet: the write that records the outcome then proves that no other launcher has
-// booked the run and gone on to the next.
+// A watch is good enough only for a Job that has succeeded with its first pod. That pod must be there with the result,
+// or the result would be lost. And the Job must have no outcome yet: the write that records the outcome then proves
+// that no other launcher has dealt with this run and gone on to the next run.
 func requireToBook(ctx context.Context, read reader.Reader, r Run, job *batchv1.Job) error {
 	switch {
 	case !r.Finished || r.Booked:
@@ -121,7 +122,8 @@ func (p *pass) gatherLock(ctx context.Context) error {
 	return err
 }
 
-// readState reads the Secrets that were gathered, and the history on them.
+// readState fills p.seen from the state's Secrets in p.set: the state's summary, its owners, and what their annotations
+// hold, such as the [History].
 func (p *pass) readState() {
 	s := trust.Read(p.set, p.seen.applied(), p.set.CheckLabels())
 	p.seen.State = StateView{

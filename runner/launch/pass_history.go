@@ -31,8 +31,8 @@ func (p *pass) knownRuns() (runs []history.Run) {
 	return runs
 }
 
-// recordStart adds a new run to the history if it may change something, in case its Job is deleted before it is booked.
-// An object's first run skips these requests, since thousands of objects may be created at once.
+// recordStart adds a new run to the history if it may change something, in case its Job is deleted before a pass has
+// recorded its outcome. An object's first run skips these requests, since thousands of objects may be created at once.
 func (p *pass) recordStart(ctx context.Context, o Order, job *batchv1.Job) {
 	if !o.Desired.writes() || o.isFirst(p.seen.Runs) {
 		return
@@ -44,8 +44,8 @@ func (p *pass) recordStart(ctx context.Context, o Order, job *batchv1.Job) {
 	})
 }
 
-// recordEnd adds the finished run to the history. A failure is only logged, so that it cannot keep the run from being
-// booked.
+// recordEnd adds the finished run to the history. A failure is only logged, so that it cannot hold up the other steps
+// for this run, or the next Job.
 func (b *booking) recordEnd(ctx context.Context) error {
 	add := func(h history.History) history.History { return h.With(b.knownRuns()...) }
 	b.optionally(ctx, "the run could not be recorded", func(ctx context.Context) error {

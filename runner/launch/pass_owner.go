@@ -33,7 +33,7 @@ func (p *pass) checkConflicts(ctx context.Context) (stands bool, err error) {
 }
 
 // ownerIsCurrent reports whether the spec was made from the object as it is now. If not, it changes the decision to a
-// short wait. The actions that start, book or stop the object's runs, or change its state, call it first, so that none
+// short wait. The actions that start or stop a Job, record its outcome, or change the state call it first, so that none
 // acts on an outdated object from a cache.
 func (p *pass) ownerIsCurrent(ctx context.Context) (bool, error) {
 	current, err := p.spec.isCurrent(ctx)

@@ -190,8 +190,9 @@ func (p *pass) launch(ctx context.Context, order Order, job *batchv1.Job, parts 
 		p.postpone(waitForLease(admitted.Reason, admitted.Jobs))
 		return nil
 	}
-	// Another launcher may have started a Job since the first list, so list them again. That is not needed for a
-	// stack's first Job: a competing one would have created the state's Secret, which makes Confirm fail.
+	// Another launcher may have started a Job since the first list, so list the Jobs again. A stack's first Job can
+	// skip this if the reader notices changes to Secrets: a competing Job would have created the state's Secret, which
+	// makes the reader's Confirm fail.
 	if !order.isFirst(p.seen.Runs) || !p.read.NoticesChanges() {
 		jobs, err := p.Clients.live(p.id).Jobs(ctx)
 		if err != nil {
@@ -200,8 +201,8 @@ func (p *pass) launch(ctx context.Context, order Order, job *batchv1.Job, parts 
 		runs, _ := runsOf(p.id, jobs)
 		d := overtaken(p.seen, runs)
 		if d != nil {
-			// Give the leases back only if every run is booked. A held lease is how [pass.idle] learns of a run that is
-			// not booked yet.
+			// Give the leases back only if the outcome of every run is recorded and acted upon. [pass.idle] lists no
+			// Jobs, so only a held lease tells it that a run still needs attention.
 			if !slices.ContainsFunc(runs, unbooked) {
 				p.takeBack(ctx, admitted, nil)
 			}
@@ -265,8 +266,8 @@ func (p *pass) prepare(ctx context.Context, o Order, parts rootstore.Parts) ([]r
 	if err := p.read.Confirm(ctx); err != nil {
 		return written, err
 	}
-	// Mark the state before the Job starts, because a Job that is deleted while it runs is never booked. The state is
-	// not marked while a foreign holder of the lock may be writing it.
+	// Mark the state before the Job starts, because no outcome is ever recorded for a Job that is deleted while it
+	// runs. The state is not marked while a foreign holder of the lock may be writing it.
 	switch {
 	case p.seen.Lock.Verdict == lock.Foreign:
 	case o.Desired.Op == naming.Apply && o.BaseHash != "":
@@ -291,7 +292,8 @@ func (p *pass) create(ctx context.Context, o Order, job *batchv1.Job, config []r
 	}
 	p.report.Created = made.Name
 	p.report.After = followAfter
-	if err := p.roots.HandOver(ctx, config, made); err != nil { // the booking then deletes the Secrets
+	// Without this owner, the pass that records the Job's outcome deletes the config Secrets.
+	if err := p.roots.HandOver(ctx, config, made); err != nil {
 		p.log().Warn("the job could not be made the owner of its config secret", "job", made.Name, "error", err)
 	}
 	run, _ := runOf(p.id, made)

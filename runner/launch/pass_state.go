@@ -19,8 +19,9 @@ import (
 
 // This file has the writes to the state's Secrets and its backups that several actions share.
 
-// annotateState sets annotations on the state's first Secret. An empty value removes its key. The error wraps errMoved
-// if the Secret has changed since it was gathered.
+// annotateState sets annotations on the state's first Secret. An empty value removes its key. It does nothing if that
+// Secret does not exist, or if the state has wrong labels. The error wraps errMoved if the Secret has changed since it
+// was gathered.
 func (p *pass) annotateState(ctx context.Context, want map[string]string) error {
 	base := firstChunk(p.set, p.id)
 	if base == nil || p.set.CheckLabels() != nil { // no Job sees a mislabelled state
@@ -48,9 +49,11 @@ func firstChunk(set *chunks.Set, o naming.Object) *corev1.Secret {
 	return nil
 }
 
-// backUp backs up the state that was gathered last, unless there is a backup. If the state cannot
-// be read, it sends an event and carries on. When a run is booked, again is true: the event about
-// an existing backup is sent again, because a launcher may have died before it sent it.
+// backUp backs up the state in p.set, unless that version of the state has a backup already. If the state cannot be
+// read, it sends an event and carries on.
+//
+// If the parameter again is true, the event about the backup is sent even if the backup existed. The caller sets it
+// after a finished run, because another launcher may have made the backup and died before it sent the event.
 func (p *pass) backUp(ctx context.Context, r Run, again bool) error {
 	set, made, err := p.backups.Take(ctx, p.set)
 	if errors.Is(err, state.NotFound) || errors.Is(err, state.Elsewhere) {

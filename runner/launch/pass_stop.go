@@ -25,9 +25,11 @@ const (
 	annotationSuperseded = "captf.io/superseded"
 )
 
-// stop sets the annotation mark on a Job to the time at, and moves the Job's deadline into the past, so that Kubernetes
-// ends its pod. The Job is not deleted, so it is still booked. That matters if its runner starts at this very moment:
-// the runner is then interrupted as by any deadline, and its result is recorded.
+// stop moves a Job's deadline into the past, so that Kubernetes ends its pod. It also sets an annotation on the Job,
+// whose key is the parameter mark and whose value is the given time.
+//
+// The Job is not deleted, so a later pass still records its outcome. That matters if its runner starts at this very
+// moment: the runner is then interrupted as by any deadline, and its result is not lost.
 func (c Clients) stop(ctx context.Context, r *Run, mark string, at time.Time) error {
 	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"annotations":{%q:%q}},"spec":{"activeDeadlineSeconds":1}}`,
 		r.ResourceVersion, mark, at.UTC().Format(time.RFC3339))

@@ -26,7 +26,7 @@ func (p *pass) reportForeignLock(ctx context.Context, r Run) error {
 	return p.events(r).Send(ctx, held.Holder, event.New(event.StateLocked, "%s: it is not one of the object's Jobs, so its lock stays", held.Info))
 }
 
-// postpone replaces the decision by a wait for other Jobs, and counts it.
+// postpone replaces the pass's decision by d, a decision to wait, and counts the wait in the metrics.
 func (p *pass) postpone(d Decision) {
 	p.decide(d)
 	p.metrics().Waited(p.id, d.Reason)

@@ -18,7 +18,7 @@ const eventPreflight event.Reason = "CheckBeforeRun"
 
 // passesPreflight applies the checks of package preflight to the Job that [Launcher.Reconcile] is about to create. It
 // reports whether the Job may start. One check searches the whole namespace for another state with the same resources.
-// That is expensive, so the checks come only after the Job has got its slot.
+// That is expensive, so the checks come only after [Launcher.MaxRunning] has admitted the Job.
 func (p *pass) passesPreflight(ctx context.Context, o Order) (bool, error) {
 	if p.schedule == nil {
 		return true, nil

@@ -45,8 +45,9 @@ type Spec struct {
 	// state, its copies and its history keep their names, so TakeOver has to stay set.
 	TakeOver bool
 
-	// Reread reads the object from the API server, never from a cache. Nothing is started, booked, repaired or
-	// deleted unless it still has the UID and the ResourceVersion of Owner. If Reread is nil, the spec is trusted.
+	// Reread reads the object from the API server, never from a cache. A pass starts no Job, records no outcome, and
+	// repairs or deletes nothing, unless the object still has the UID and the ResourceVersion of Owner. If Reread is
+	// nil, the spec is trusted.
 	Reread func(context.Context) (metav1.Object, error)
 	// Peers lists the objects in the namespace, never from a cache. The destroy of this object waits for the peers that
 	// read its Secret OutputsTo. Only their Owner, VariablesFrom, OutputsTo and Schedule.Deleting are used. If Peers is
@@ -75,8 +76,8 @@ func (v VariableSource) String() string { return vars.Source(v).String() }
 // SourceInterval is the longest Status.After of an object with VariablesFrom or OutputsTo.
 const SourceInterval = 30 * time.Second
 
-// passesAtOnce is the maximum number of passes in one call of Reconcile. Three are enough to book a Job, repair the
-// state's owner references, and start the next Job.
+// passesAtOnce is the maximum number of passes in one call of Reconcile. Three are enough to record the outcome of a
+// Job, repair the state's owner references, and start the next Job.
 const passesAtOnce = 3
 
 // Reconcile does all that is due for one object: it makes passes as [Launcher.Pass] does, and lets the spec's

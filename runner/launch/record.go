@@ -217,8 +217,8 @@ func wroteNothing(apply Run) bool {
 	return apply.refused() || res.Error.Step == "init" || res.Error.Step == "plan"
 }
 
-// addOmittedVariables adds to the record the current values of the variables in r.Omitted. today and render are the
-// object's current template and files.
+// addOmittedVariables adds to the record the current values of the variables in r.Omitted. The parameter today is the
+// object's current template, and render returns its current files.
 func (r *Record) addOmittedVariables(ctx context.Context, today Template, render renderFunc) error {
 	for _, file := range today.VarFiles {
 		name, single := runflag.VariableOf(file)
@@ -268,7 +268,8 @@ func (s *storedRecord) write(ctx context.Context, roots rootstore.Store, slot ro
 	return nil
 }
 
-// readRecord returns the record in a slot, or nil.
+// readRecord returns the recorded root module of the last successful, unfinished or targeted apply, whichever the
+// parameter slot selects. It returns nil if there is no such record.
 func readRecord(ctx context.Context, roots rootstore.Store, slot rootstore.Slot) (record *storedRecord, err error) {
 	kept, err := roots.Read(ctx, slot)
 	if kept != nil {
@@ -281,8 +282,8 @@ func readRecord(ctx context.Context, roots rootstore.Store, slot rootstore.Slot)
 	return record, nil
 }
 
-// peekRecord is like [readRecord], for a caller that is about to overwrite the record. It leaves out the files, which
-// an interrupted booking may have written only in part, and returns nil for a damaged record.
+// peekRecord is like [readRecord], for a caller that is about to overwrite the record. It leaves out the files, which a
+// launcher that was interrupted may have written only in part, and returns nil for a damaged record.
 func peekRecord(ctx context.Context, roots rootstore.Store, slot rootstore.Slot) (*storedRecord, error) {
 	kept, err := roots.Peek(ctx, slot)
 	if kept == nil {

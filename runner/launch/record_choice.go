@@ -134,7 +134,8 @@ func (all records) unfinishedJob(chosen *storedRecord, runs []Run) string {
 }
 
 // deletedJob is like [records.unfinishedJob], but searches the history for applies whose Jobs are gone. If a Job is
-// deleted before it is booked, its root module is never recorded, and the history still shows it as running.
+// deleted before a pass has recorded its outcome, its root module is never recorded, and the history still shows it as
+// running.
 func (all records) deletedJob(chosen *storedRecord, existing []Run) string {
 	for _, run := range slices.Backward(all.past) {
 		if rootstore.ConfigName(run.Job) == chosen.origin || run.Started.Before(chosen.Started) {
@@ -144,8 +145,8 @@ func (all records) deletedJob(chosen *storedRecord, existing []Run) string {
 		mayHaveBegun := run.Op == naming.Apply && (run.Outcome == history.Running || run.Unfinished)
 		hasRecord := run.Targeted && run.Unfinished && all.hasTargeted(run.Started)
 		// The successful apply of a standalone Job, which no launcher has created, also makes the record outdated. That
-		// Job deletes the recorded roots, but cannot delete the record of an earlier apply that is booked only
-		// afterwards.
+		// Job deletes the recorded root modules. But if no pass had yet seen the end of an earlier apply, the record of
+		// that earlier apply is written afterwards, and stays.
 		isPlainApply := run.Plain != nil && run.Op == naming.Apply && run.Succeeded()
 		if (mayHaveBegun && !exists && !hasRecord) || isPlainApply {
 			return run.Name()
@@ -177,8 +178,9 @@ func (all records) hasTargeted(started time.Time) bool {
 	return all.targeted != nil && !started.After(all.targeted.Started)
 }
 
-// needsCurrentRoot reports whether one of these runs, which have no record, is an apply of the current
-// configuration that was killed and left objects behind. Only that configuration declares them.
+// needsCurrentRoot reports whether a Job has to use the object's current root module in place of the recorded one. That
+// is so if an apply of the current configuration was killed and may have left objects behind, because only that
+// configuration declares them. unrecorded has the runs that came after the recorded apply.
 func (o Observed) needsCurrentRoot(unrecorded []Run) bool {
 	killed := func(r Run) bool { return r.killedApply() && r.InputsHash == o.Desired.InputsHash }
 	return o.hasUntrackedObjects() && slices.ContainsFunc(unrecorded, killed)

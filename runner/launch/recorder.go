@@ -11,8 +11,8 @@ import (
 // Recorder records what happens during passes. Its methods may be called concurrently.
 // *metrics.Metrics implements it.
 type Recorder interface {
-	// JobEnded is called once for each Job, by the launcher that booked it. r is nil if the Job
-	// left no result; took is the time from its creation to its end.
+	// JobEnded is called once for each Job, by the launcher that reports it in [Report.Booked]. r is nil if the Job
+	// left no result. The parameter took is the time from the Job's creation to its end.
 	JobEnded(o naming.Object, op naming.Op, r *result.Result, took time.Duration)
 	// ForceUnlocked is called for each Job that was given the ID of a stale lock.
 	ForceUnlocked(o naming.Object)

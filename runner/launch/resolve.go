@@ -134,13 +134,15 @@ func (r resolved) nextStep(o Observed) nextStep {
 // deletion removes the marker, and has to destroy the resources. The marker is also gone if the object was deleted with
 // the policy Keep and a stale cache still shows it, and then the resources must stay.
 //
-// The guess is to keep them if a run was booked on the state, and the object owns neither the state nor a Job. A
-// foreground deletion deletes a state that the object owns. It leaves a state only if it has deleted the Job of the
-// first apply before that was booked. And an object that still owns a Job, such as the restore of its state, was not
-// deleted with orphaning.
+// The guess is to keep them if the state has the inputs hash of a finished run, and the object owns neither the state
+// nor a Job. A foreground deletion deletes a state that the object owns. It leaves a state only if it has deleted the
+// Job of the first apply before a pass recorded that Job's outcome, and that state has no hash. And an object that
+// still owns a Job, such as the restore of its state, was not deleted with orphaning.
 func (o Observed) seemsOrphaned(owner types.UID) bool {
 	ownsJob := slices.ContainsFunc(o.Runs, func(r Run) bool { return r.Owner.UID == owner })
-	if o.State.elsewhere() { // the Secret of a state in another backend never has an owner
+	// The Secret that points to a state in another backend never has an owner, so the annotation of the object that has
+	// left the state behind decides.
+	if o.State.elsewhere() {
 		keptByAnother := o.State.keptBy != "" && !ownsJob
 		return o.State.keptBy == owner || keptByAnother
 	}

@@ -36,11 +36,12 @@ type Run struct {
 
 	Finished   bool // the Job has the condition Complete or Failed, or only injected sidecars are left
 	FinishedAt time.Time
-	// Booked is true once everything that follows from Outcome is done.
+	// Booked is true once a pass has recorded Outcome and has done everything that follows from it, such as backing up
+	// the state and releasing the leases.
 	Booked bool
 	// Outcome is nil until it is recorded on the Job.
 	Outcome *Outcome
-	// Pods has the existing pods. They are read only until the run is booked.
+	// Pods has the run's existing pods. Passes stop reading them once the Job is marked with [AnnotationBooked].
 	Pods []Pod
 
 	// copyUID is the UID of the Job in the API server if that Job is a copy, and otherwise empty.
@@ -70,7 +71,7 @@ func (r Run) podRuns() bool {
 	return false
 }
 
-// same reports whether the run has the operation, the inputs hash, the tick and the scope of d.
+// same reports whether the run has the Op, the InputsHash, the Tick and the Scope of d.
 func (r Run) same(d Desired) bool {
 	return r.Op == d.Op && r.InputsHash == d.InputsHash && r.Tick == d.Tick && scopeMark(r.Scope) == scopeMark(d.Scope)
 }

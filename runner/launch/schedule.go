@@ -198,9 +198,10 @@ func (s Schedule) apply(o Observed) Next {
 	return s.afterReview(o, Desired{Op: naming.Plan, InputsHash: apply.InputsHash, Tick: apply.Tick})
 }
 
-// afterReview returns the next step towards the apply or destroy in o.Desired, which needs an approved plan. That step
-// is planning until its plan has succeeded and is approved, and then the change itself. If the plan lacks objects that
-// a killed run has created, a recovery runs, and then the plan is made again.
+// afterReview returns the next step towards the apply or destroy in o.Desired, which needs an approved plan. The
+// parameter planning is the operation that makes that plan. It is the next step until its plan has succeeded and is
+// approved or empty, and then the apply or destroy follows. If the plan lacks objects that a killed run has created, a
+// recovery runs, and then the plan is made again.
 func (s Schedule) afterReview(o Observed, planning Desired) Next {
 	change := o.Desired
 	if o.leftUnfinished(s.ApprovedPlan) { // the runner refuses anything but the rest of that plan
@@ -209,7 +210,8 @@ func (s Schedule) afterReview(o Observed, planning Desired) Next {
 	}
 	o.Desired = planning
 	last := o.lastWriter()
-	if last != nil { // a change outdates every plan before it, so the tick asks for a new plan
+	// An apply, a destroy or a restore outdates every plan before it. A new [Desired.Tick] makes the plan due again.
+	if last != nil {
 		o.Desired.Tick += string(last.UID)
 	}
 	recovery := o
@@ -238,9 +240,9 @@ func (s Schedule) afterReview(o Observed, planning Desired) Next {
 	return Next{Desired: change}
 }
 
-// withFetch returns a fetch of the root's git branch if one is due. Otherwise it returns next, with After shortened to
-// the time until the fetch. last is an apply or a plan, which has fetched the branch too, so the interval counts from
-// last or from the last fetch, whichever is newer.
+// withFetch returns a fetch of the root's git branch if one is due. Otherwise it returns its parameter next, with After
+// shortened to the time until the fetch. The parameter last is an apply or a plan, which has fetched the branch too. So
+// the interval counts from that run or from the newest fetch, whichever is later.
 func (s Schedule) withFetch(o Observed, next Next, last Success) Next {
 	followsBranch := gitsource.Is(o.Template.Root) && !gitsource.Pinned(o.Template.Root)
 	if s.FetchEvery <= 0 || s.Paused || !followsBranch {
@@ -292,7 +294,7 @@ func sooner(after, other time.Duration) time.Duration {
 	return min(after, other)
 }
 
-// jitter returns up to a tenth of every, always the same for one object.
+// jitter returns up to a tenth of the given interval. The fraction is always the same for one object.
 func jitter(o naming.Object, every time.Duration) time.Duration {
 	const steps = 1000
 	return every / 10 / steps * time.Duration(crc32.ChecksumIEEE([]byte(o.String()))%steps)

@@ -19,9 +19,9 @@ import (
 
 // Status is what belongs into an object's status.
 type Status struct {
-	// Report is the report of the last pass that Reconcile has made, but its Booked has the runs that all of those
-	// passes have booked. Again is false. State is set while a Job runs, too, unless the Job is just writing the state.
-	// Runs may be empty if nothing is due.
+	// Report is the report of the last pass that Reconcile has made, but its Booked has the finished runs from all
+	// passes of that call. Again is false. State is set while a Job runs, too, unless the Job is just writing the
+	// state. Runs may be empty if nothing is due.
 	Report
 	// Conditions has up to four conditions for meta.SetStatusCondition: Ready, Drifted, Fetched and, as the last one,
 	// StateReadable. Leave a condition that is missing here as it is in the object's status. Their ObservedGeneration
@@ -118,8 +118,9 @@ func conditions(o Observed, d Decision) []metav1.Condition {
 	return all
 }
 
-// isOutdatedDuring reports whether the spec's inputs are known not to be applied, while run, such as a drift check, is
-// active and will not apply them. saved is the summary of the state, and may be nil.
+// isOutdatedDuring reports whether the spec's inputs are known not to be applied yet. It is for the time in which an
+// active run that applies nothing, such as a drift check, keeps the apply from starting. saved is the summary of the
+// state, and may be nil.
 func (r resolved) isOutdatedDuring(run *Run, saved *state.Summary) bool {
 	if run.Owner.UID == r.Owner.UID {
 		return run.InputsHash != r.inputsHash

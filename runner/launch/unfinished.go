@@ -25,7 +25,7 @@ func (c Clients) changeList(ctx context.Context, job string) (*result.ChangeList
 	}
 	var list result.ChangeList
 	if json.Unmarshal([]byte(stored.Data[changeListKey]), &list) != nil {
-		return nil, nil // an error would keep the Job from ever being booked
+		return nil, nil // an error would keep the Job's outcome from ever being recorded
 	}
 	return &list, nil
 }

@@ -17,15 +17,14 @@ import (
 // watchTiming bounds how old the lists of a pass can be: 90 seconds, if a watch stalls in silence.
 var watchTiming = reader.Timing{Patience: 2 * time.Second, Lifetime: time.Minute}
 
-// Watch makes the launcher fit for many objects. Until ctx ends, it watches the namespace's Jobs,
-// their pods, and the names and labels of its Secrets, so that passes need next to no lists. Leases,
-// locks, their holders and the content of Secrets are still read live, and nothing is started or
-// deleted on what a watch alone has shown. While a watch is broken, passes make lists. A watch that
-// stalls without an error counts as broken after at most 90 seconds.
+// Watch makes the launcher fit for many objects. Until ctx ends, it watches the namespace's Jobs, their pods, and the
+// names and labels of its Secrets, so that passes need next to no lists. Leases, locks, their holders and the content
+// of Secrets are still read live, and nothing is started or deleted on what a watch alone has shown. While a watch is
+// broken, passes make lists. A watch that stalls without an error counts as broken after at most 90 seconds.
 //
-// wake is called with an object that is due for a pass: one of its Jobs has appeared, finished or
-// gone, a Secret of its state was deleted, or it has waited for [Launcher.MaxRunning] and its turn has come.
-// The object may be of any kind that has Jobs in the namespace. wake is called concurrently, and must not block.
+// wake is called with an object that is due for a pass: one of its Jobs has appeared, finished or gone, a Secret of its
+// state was deleted, or it has waited because of [Launcher.MaxRunning] and may now start its Job. The object may be of
+// any kind that has Jobs in the namespace. wake is called concurrently, and must not block.
 //
 // Watch returns once the watches run. config needs the verbs list and watch on jobs, pods and secrets.
 func (l *Launcher) Watch(ctx context.Context, config *rest.Config, wake func(object corev1.ObjectReference)) error {

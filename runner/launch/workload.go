@@ -19,8 +19,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// The Jobs of CAPTF's own controller have the same names and owner labels as ours, but not
-// [LabelOp]. They are shown and their pods count as lock holders, but no pass books or prunes them.
+// The Jobs of CAPTF's own controller have the same names and owner labels as ours, but not [LabelOp]. They are shown
+// and their pods count as lock holders, but no pass records their outcomes or deletes them.
 const (
 	captfLabelOp   = "captf.infrastructure.cluster.x-k8s.io/op"
 	captfContainer = "source"
@@ -90,7 +90,8 @@ func runOf(o naming.Object, job *batchv1.Job) (Run, bool) {
 			r.Outcome = &outcome
 		}
 	}
-	// A Job that is marked as booked but has no readable outcome has a damaged annotation, and is booked again.
+	// If the annotation with the outcome is damaged, the run does not count as dealt with, so that a pass records the
+	// outcome again.
 	r.Booked = r.Finished && r.Outcome != nil && job.Annotations[AnnotationBooked] == "true"
 	return r, true
 }
@@ -103,8 +104,8 @@ func ownerOf(job *batchv1.Job) corev1.ObjectReference {
 	return corev1.ObjectReference{APIVersion: ref.APIVersion, Kind: ref.Kind, Name: ref.Name, UID: ref.UID}
 }
 
-// addPods adds the pods to the runs that are not booked, and to their workloads. It reads nothing if all
-// runs are booked.
+// addPods adds the pods to the runs, and to their workloads. It skips the runs whose outcomes are recorded and acted
+// upon ([Run.Booked]), and reads nothing if that leaves no run.
 func (w workloads) addPods(ctx context.Context, read reader.Reader, runs []Run) error {
 	if !slices.ContainsFunc(runs, unbooked) {
 		return nil
@@ -159,8 +160,8 @@ func runnerPhase(pod *corev1.Pod) corev1.PodPhase {
 	return corev1.PodFailed
 }
 
-// Cluster returns the name of the cluster according to the newest of the object's Jobs that names
-// one. It returns named as false if none does. The name is empty for an object outside any cluster.
+// Cluster returns the name of the object's Cluster API cluster, from the label of the newest of its Jobs that has that
+// label. The second result is false if no Job has the label. The name is empty for an object outside any cluster.
 func (c Clients) Cluster(ctx context.Context, o naming.Object) (name string, named bool, err error) {
 	jobs, err := c.live(o).JobsOfAnyone(ctx)
 	if err != nil {
@@ -176,10 +177,9 @@ func (c Clients) Cluster(ctx context.Context, o naming.Object) (name string, nam
 	return "", false, nil
 }
 
-// Look returns the object's existing Jobs for display, oldest first. Runs that are not booked have
-// their pods, and finished ones have an outcome, whether or not it is recorded. If the caller may
-// not read ConfigMaps, the message of the outcome says that the result may be in one. Look changes
-// nothing.
+// Look returns the object's existing Jobs for display, oldest first. A run has its pods unless [Run.Booked] is true.
+// Every finished run has an outcome, whether or not that is recorded on its Job. If the caller may not read ConfigMaps,
+// the message of the outcome says that the result may be in one. Look changes nothing.
 func (c Clients) Look(ctx context.Context, o naming.Object) ([]Run, error) {
 	live := c.live(o)
 	jobs, err := live.JobsOfAnyone(ctx)

@@ -43,7 +43,8 @@ func (c Claim) writesCluster() bool {
 	return c.Object.Kind == naming.Cluster && c.Object.Cluster != "" && mutates(c.Op)
 }
 
-// mutates reports whether op changes resources. It returns true for an unknown operation.
+// mutates reports whether op may change resources or edit the state. That is every operation except a plan, a refresh,
+// a drift check and a fetch, so it is also true for an unknown operation.
 func mutates(op naming.Op) bool {
 	switch op {
 	case naming.Plan, naming.Refresh, naming.Drift, naming.Fetch:

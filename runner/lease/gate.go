@@ -42,8 +42,8 @@ const (
 	// WaitingForMachineOperations: Jobs of the cluster's machines are still running. The cluster
 	// keeps its leases until they have ended.
 	WaitingForMachineOperations Reason = "WaitingForMachineOperations"
-	// WaitingForClusterOperation: a Job of the cluster is running. The machine holds no lease until
-	// it has ended.
+	// WaitingForClusterOperation: a Job that changes the cluster holds the cluster's write lease. The machine waits
+	// until that Job has ended, and takes no lease meanwhile.
 	WaitingForClusterOperation Reason = "WaitingForClusterOperation"
 )
 
@@ -101,8 +101,8 @@ func (g Gate) enterCluster(ctx context.Context, c Claim) (Admission, error) {
 	return run.admission(write), nil // the run lease was taken first, so it decides CreateBefore
 }
 
-// enterMember takes the run lease of an object that is not a cluster, such as a machine, unless a Job of its cluster is
-// running.
+// enterMember takes the run lease of an object that is not a cluster, such as a machine, unless a Job holds the write
+// lease of the object's cluster.
 //
 // It looks at the cluster's lease twice. The second look, after taking the run lease, is the one that makes it safe.
 // The first look keeps a waiting machine from taking its lease on every attempt. Otherwise the cluster might see a
@@ -191,8 +191,8 @@ func Members(cluster naming.Object) (selector string, err error) {
 		LabelKind, KindRun, naming.LabelCluster, labels[naming.LabelCluster], naming.LabelOwnerKind, naming.Cluster), nil
 }
 
-// admission turns the attempt to take one lease into the answer to the claim. more are the leases that were taken after
-// t.
+// admission turns the attempt to take one lease into the answer to the claim. The arguments are the leases that were
+// taken after this one.
 func (t taken) admission(more ...taken) Admission {
 	switch {
 	case t.lease != nil:

@@ -6,8 +6,8 @@
 // Every object has a run lease, so that only one Job works on it at a time. A Cluster API cluster also has a write
 // lease, so that no Job changes the cluster while another changes its machines. [Gate.Enter] takes the leases that a
 // Job needs, or says what it waits for; [Gate.Leave] gives them back when the Job has ended. [Judge] decides whether a
-// lease still counts. The backstop of a lease is the age at which it expires in any case: the Job's deadline, the pod's
-// grace period, and some slack.
+// lease still counts. The backstop of a lease is the age at which it expires even if its Job seems to run: the sum of
+// the Job's deadline, the pod's grace period, and some slack. A lease does not expire while its Job is suspended.
 //
 // A lease is a Kubernetes Lease whose holder is the name of the Job about to be created. [Leases] and [Jobs] must read
 // live: with a cache behind them, none of these guarantees holds.
@@ -123,7 +123,7 @@ const (
 	Unheld    Status = "Unheld"    // it has no holder
 	Done      Status = "Done"      // its Job has finished and none of its pods is running
 	Abandoned Status = "Abandoned" // its Job does not exist, none of its pods is running, and Grace is over
-	Expired   Status = "Expired"   // it is older than the backstop, whatever its Job does
+	Expired   Status = "Expired"   // the time of Record.Ends has passed, and its Job is not suspended
 )
 
 // Judge returns the status of r at the time now. job is the holder of r, read live and after the lease. The time after

@@ -21,8 +21,9 @@ type taken struct {
 	holder string                // the live Job that holds the lease, if it was not taken; empty if another writer was faster
 }
 
-// take creates the lease, takes over one that no longer counts, or refreshes its own. It writes at
-// most once: a conflict means that another writer won, and the next pass tries again.
+// take creates the lease, takes over a lease that no longer counts, or refreshes a lease that the claim's Job already
+// holds. It does not retry: a conflict means that another writer won, and the caller's next call of [Gate.Enter] tries
+// again.
 func (g Gate) take(ctx context.Context, c Claim, kind, name string) (taken, error) {
 	now := g.now()
 	want, err := c.lease(kind, name, now)

@@ -38,7 +38,7 @@ func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
 func isLowerHex(c byte) bool { return isDigit(c) || 'a' <= c && c <= 'f' }
 
-// allBytes reports whether every byte of s passes ok.
+// allBytes reports whether the predicate is true for every byte of s.
 func allBytes(s string, ok func(byte) bool) bool {
 	for i := range len(s) {
 		if !ok(s[i]) {

@@ -66,9 +66,9 @@ func (j Job) name(o Object) string {
 	return head + namePart(o.Name, MaxJobName-len(head)-len(tail)) + tail
 }
 
-// namePart returns name if it fits into room, and its hash otherwise. A name that has the shape of
-// a hash is hashed too: otherwise an object could be named like the hash of another object's name,
-// and would own its pods.
+// namePart returns the name itself if it has at most room characters and no dot, and its hash otherwise. A name that
+// has the shape of a hash is hashed too: otherwise an object could be named like the hash of another object's name, and
+// would own its pods.
 func namePart(name string, room int) string {
 	if len(name) > room || !isDNSPart(name) || len(name) == shortLen && allBytes(name, isLowerHex) {
 		return shortHash(name)

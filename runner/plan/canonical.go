@@ -18,8 +18,8 @@ func canonical(v any) ([]byte, error) {
 	return json.Marshal(v) // which sorts the keys of maps
 }
 
-// normalise returns a copy of v with every number in the notation of number. It does not change v,
-// which still belongs to the plan.
+// normalise returns a copy of v in which the function [number] has rewritten every number. It does not change v, which
+// still belongs to the plan.
 func normalise(v any) (any, error) {
 	switch v := v.(type) {
 	case nil, bool, string:

@@ -25,8 +25,8 @@ func delta(c *tfjson.Change) map[string]any {
 	return all
 }
 
-// differing returns two JSON values without what they have in common, and without what the mask
-// unknown says is computed anew.
+// differing returns two JSON values without what they have in common. It also leaves out what will be computed anew,
+// according to the third argument, which is the plan's mask after_unknown.
 func differing(before, after, unknown any) (was, will any) {
 	if unknown == true || reflect.DeepEqual(before, after) {
 		return nil, nil

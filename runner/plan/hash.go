@@ -56,8 +56,8 @@ func Approves(approved string, p *tfjson.Plan, key []byte) bool {
 	})
 }
 
-// AtCommit returns the p2 hash of a root from git. It is made from that of
-// [HashChanges], and holds only for this commit.
+// AtCommit returns the "p2:" plan hash of a root module from git. It derives it from a result of [HashChanges] and the
+// commit, so that the hash holds only for this commit.
 //
 // Deprecated: Use the hash in the result of a run, which also covers the stack, the files and the variables.
 func AtCommit(hash, commit string) string {

@@ -104,9 +104,9 @@ func plainOutputs(root *tfjson.ConfigModule, reference string) (plain []string) 
 	return plain
 }
 
-// narrow returns the sensitivity mask for the value of the output name, without the parts that are known to be no
-// secrets. whole is the mask in the plan. A member that the module no longer declares stays sensitive, because it may
-// have been a secret.
+// narrow returns the sensitivity mask for the value of the named output, without the parts that are known to be no
+// secrets. The last argument is the mask that the plan has for that value. A member that the module no longer declares
+// stays sensitive, because it may have been a secret.
 func (parts outputParts) narrow(name string, value, whole any) any {
 	if parts[name].whole {
 		return false

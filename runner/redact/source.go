@@ -46,8 +46,8 @@ func FromEnv(environ []string) []string {
 	return values
 }
 
-// FromVariables returns the strings and numbers, at any depth, of those variables in a
-// terraform.tfvars.json for which sensitive returns true. If the document is invalid, it returns
+// FromVariables returns the strings and numbers, at any depth, of the sensitive variables in a terraform.tfvars.json.
+// The function that is passed says which variables are sensitive. If the document is invalid, FromVariables returns
 // what precedes the error: the runtime will reject the document, and may quote it.
 func FromVariables(tfvarsJSON []byte, sensitive func(name string) bool) []string {
 	dec := json.NewDecoder(bytes.NewReader(tfvarsJSON))

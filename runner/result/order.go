@@ -5,8 +5,9 @@ import "strings"
 // Destroys reports whether an action of a [Change] deletes an object.
 func Destroys(action string) bool { return action == "delete" || action == "replace" }
 
-// CompareActions orders the actions that delete an object before all others. Every list of planned
-// changes is in this order, so that a short one still says what would be lost.
+// CompareActions orders the actions that delete an object before all others. The lists of planned changes that may have
+// to be shortened, such as [Plan.Resources], are in this order, so that a short list still says what would be lost. A
+// [ChangeList] is sorted by address instead.
 func CompareActions(a, b string) int {
 	switch {
 	case Destroys(a) == Destroys(b):

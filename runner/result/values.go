@@ -11,7 +11,9 @@ const (
 	KindStep Kind = "step"
 	// KindInterrupted: a step failed because the run was told to stop.
 	KindInterrupted Kind = "interrupted"
-	// KindBlocked: the plan needs an approval, as one that deletes may, and nobody gave it.
+	// KindBlocked: the run has stopped for a person before its changes. For example, the plan needs an approval, as one
+	// that deletes may, and nobody gave it. Or an earlier pod of the Job was interrupted in work that is not safe to
+	// repeat.
 	KindBlocked Kind = "blocked"
 	// KindPlanChanged: the plan is not the one that was approved.
 	KindPlanChanged Kind = "plan-changed"
@@ -32,8 +34,8 @@ const (
 	ReasonLockLost Reason = "lock-lost"
 	// ReasonRBAC: the API server answered a request with Forbidden.
 	ReasonRBAC Reason = "rbac"
-	// ReasonCredentials: the state server rejected the user name and password, or denied access to
-	// this user. Or the login to the git server of the root failed.
+	// ReasonCredentials: the backend, such as the state server or S3, rejected the credentials or denied access. Or the
+	// login to the git server of the root failed.
 	ReasonCredentials Reason = "credentials"
 	// ReasonQuota: a quota of the namespace is exhausted.
 	ReasonQuota Reason = "quota"

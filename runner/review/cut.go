@@ -15,8 +15,8 @@ func (r Review) Text(colour bool) string {
 	return r.omission(r.Diff, "") + "\n\n" + text
 }
 
-// omission returns a notice that says how many changes a cut diff leaves out. start is the part of the diff that is
-// shown, and rest the part that is not.
+// omission returns a notice that says how many changes a cut diff leaves out. The first argument is the part of the
+// diff that is shown, and the second is the part that is not.
 func (r Review) omission(start, rest string) string {
 	shown := countChanges(start)
 	total := countChanges(start + rest)

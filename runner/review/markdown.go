@@ -55,7 +55,7 @@ func (r Review) Comment(stack string, notes ...string) string {
 }
 
 // commentOmission returns the warning with which a pull request's comment starts if it shows only a part of the diff,
-// or "" if it shows all. shown is the number of lines that it shows.
+// or "" if it shows the whole diff. The parameter shown is the number of the diff's lines that fit into the comment.
 func (r Review) commentOmission(diff string, shown int) string {
 	lines := strings.SplitAfter(diff, "\n")
 	if shown < len(lines) {

@@ -47,8 +47,8 @@ func Installed(dir, dataDir string) (Tree, error) {
 }
 
 // Secrets returns the strings and numbers that reach a sensitive variable of any module in the tree. It starts from the
-// values in the parameter in, from defaults and from constants, and follows them through locals and the arguments of
-// module calls. Values that only a provider knows are not found.
+// given inputs of the root module, from defaults and from constants, and follows them through locals and the arguments
+// of module calls. Values that only a provider knows are not found.
 func (t Tree) Secrets(in *Inputs) ([]string, error) { return t.secrets("", in.given) }
 
 func (t Tree) secrets(path string, arguments scope) (found []string, err error) {
@@ -93,7 +93,8 @@ func (t Tree) calls(path string) bool {
 	return false
 }
 
-// define adds each attribute to the scope to, under its name. The references in its expression are looked up in s.
+// define adds each attribute, under its name, to the scope that is its first argument. The references in the
+// attribute's expression are looked up in s.
 func (s scopes) define(to scope, attributes []*hcl.Attribute) {
 	for _, a := range attributes {
 		to.add(a.Name, func() []cty.Value { return s.sources(a.Expr) })
@@ -114,8 +115,9 @@ var flowSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 	{Type: "locals"},
 }}
 
-// readFlow reads the variables, locals and module calls from the files of both runtimes in dir. calls says whether the
-// module calls another. If it does not, only the files that may declare a secret are parsed, to save time.
+// readFlow reads the variables, locals and module calls from the files of both runtimes in dir. The second argument
+// says whether the module calls another module. If it does not, only the files that may declare a secret are parsed, to
+// save time.
 func readFlow(dir string, calls bool) (flow, error) {
 	f := flow{calls: map[string][]*hcl.Attribute{}}
 	names, err := list(dir)

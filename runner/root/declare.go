@@ -37,8 +37,8 @@ var (
 	}}
 )
 
-// declarationsOf reads a file. It returns whole as false if the file may declare more than was
-// found.
+// declarationsOf reads what a configuration file declares. The result whole is false if the file could not be parsed
+// completely, and so may declare more than was found.
 func declarationsOf(path string) (d declarations, whole bool, err error) {
 	d.variables = make(map[string]Variable)
 	src, err := hclfile.Read(path)

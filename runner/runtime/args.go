@@ -88,8 +88,8 @@ func (a Args) RefreshOnly() []string {
 	return a.planning(append(a.common("apply"), "-json", "-refresh-only", "-auto-approve"))
 }
 
-// Plan saves a plan to the file out. If refresh is false, the plan relies on the state, and does not read the real
-// resources.
+// Plan makes a plan, and saves it in the named file. If the parameter refresh is false, or [Args.SkipRefresh] is set,
+// the plan relies on the state, and does not read the real resources.
 func (a Args) Plan(out string, refresh bool) []string {
 	args := append(a.common("plan"), "-json", "-detailed-exitcode")
 	a.SkipRefresh = a.SkipRefresh || !refresh

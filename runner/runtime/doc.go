@@ -7,8 +7,9 @@
 // [New] returns a [Runtime] for one directory. Its methods run the commands of an operation. All of them get the same
 // environment, see [Environ].
 //
-// force-unlock and state pull go through terraform-exec, unless the runtime has arguments of its own or a TF_VAR_*. All
-// other commands are processes of this package, because they need what terraform-exec does not offer:
+// On Linux, force-unlock and state pull go through terraform-exec, unless the runtime has arguments of its own, or an
+// environment variable that terraform-exec refuses, such as a TF_VAR_*. All other commands are processes of this
+// package, because they need what terraform-exec does not offer:
 //
 //   - -lock-timeout for init
 //   - a second SIGINT, and a SIGKILL to the whole process group

@@ -17,13 +17,13 @@ type Environ struct {
 	Dropped []string
 }
 
-// NewEnviron returns the environment for the children of a process whose own environment is
-// inherited, in the form of os.Environ. It removes every variable that starts with TF_ or KUBE_,
-// except TF_IN_AUTOMATION, TF_INPUT and KUBE_NAMESPACE, and then adds the variables in set.
+// NewEnviron returns the environment for the children of a process. The first argument is that process's own
+// environment, in the form of os.Environ. NewEnviron removes every variable that starts with TF_ or KUBE_, except
+// TF_IN_AUTOMATION, TF_INPUT and KUBE_NAMESPACE, and then adds the variables of the second argument.
 //
-// A removed variable is unset, not empty: an empty TF_WORKSPACE or KUBE_CONFIG_PATH has a meaning
-// for the runtimes. Variables that start with CAPTF_ configure the runner itself and may contain
-// the password of a backend. They are removed too, but not listed in Dropped.
+// A removed variable is unset, not empty: an empty TF_WORKSPACE or KUBE_CONFIG_PATH has a meaning for the runtimes.
+// Variables that start with CAPTF_ configure the runner itself and may contain the password of a backend. They are
+// removed too, but not listed in Dropped.
 func NewEnviron(inherited []string, set map[string]string) Environ {
 	vars := map[string]string{}
 	dropped := map[string]bool{}

@@ -21,7 +21,7 @@ const (
 	FailureLocked      Failure = "locked"      // nobody: another run holds the lock
 	FailureLockLost    Failure = "lock-lost"   // whoever force-unlocked a running apply
 	FailureRBAC        Failure = "rbac"        // whoever grants the ServiceAccount its rights
-	FailureCredentials Failure = "credentials" // whoever gives the run its user name and password for the state server
+	FailureCredentials Failure = "credentials" // whoever gives the run its credentials for the backend
 	FailureQuota       Failure = "quota"       // whoever sets the quota of the namespace
 	FailureRegistry    Failure = "registry"    // nobody: the registry failed or did not answer
 	FailureBackend     Failure = "backend"     // nobody: the backend could not be reached
@@ -102,9 +102,9 @@ var fromGit = printed(`git exited with \d+:`)
 // permanent matches the failures of init that repeating cannot fix, whatever else the text says.
 var permanent = printed(`(?is)checksum|does not match any of the|provider registry.{1,200}does not have a provider|no available releases match|is forbidden`)
 
-// Classify returns the class of a failed step according to its exit, its diagnostics and, if there
-// are none, its text. The exit code alone says nothing: it is 1 for every failure. Set fetches for
-// init, the only step that talks to a registry.
+// Classify returns the class of a failed step according to its exit, its diagnostics and, if there are none, its text.
+// The exit code alone says nothing: it is 1 for every failure. Pass true as the last argument for init, the only step
+// that talks to a registry.
 func Classify(exit Exit, output *Output, fetches bool) Failure {
 	class := classifyByText(exit, output, fetches)
 	advisesWaiting := class == FailureRegistry || class == FailureBackend

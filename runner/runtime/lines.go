@@ -33,9 +33,9 @@ type lines struct {
 	cut     bool
 }
 
-// newLines returns a writer that calls each for every line. The slice is valid only during the
-// call. A line that has one of the texts in whole near its start is kept whole, and so is a printed
-// state.
+// newLines returns a writer that calls the given function for every line. The slice is valid only during the call. A
+// line is cut at maxLine, unless it is a printed state or has one of the further arguments near its start. Those lines
+// may have up to maxWhole bytes.
 func newLines(each func(line []byte), whole ...string) *lines {
 	return &lines{each: each, whole: append(whole, dumpMessage)}
 }

@@ -217,7 +217,8 @@ func (o *Output) apply(e Event) {
 		o.Changes = append(o.Changes, Started{Address: address, Action: e.Hook.Action, ID: e.Hook.IDValue})
 		return
 	}
-	// The newest one with this address: a replaced resource is deleted and created.
+	// Find the newest change of this address that has not ended. There may be two changes, because a replaced resource
+	// is deleted and created.
 	for i, c := range slices.Backward(o.Changes) {
 		if c.Address == address && !c.Ended {
 			o.Changes[i].Ended, o.Changes[i].Failed = true, e.Type == applyErrored

@@ -26,7 +26,8 @@ var (
 	unlabelled = regexp.MustCompile(`^((?:Error|Failed to) [a-z].*)`)
 )
 
-// startingWith splits text into diagnostics at the lines that match first.
+// startingWith splits text into diagnostics. A new diagnostic starts at each line that matches the pattern, whose first
+// group is the summary.
 func startingWith(text string, first *regexp.Regexp) []Diagnostic {
 	var found []Diagnostic
 	var current *Diagnostic

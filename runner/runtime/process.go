@@ -64,10 +64,12 @@ func (e Exit) SignalName() string {
 	return cmp.Or(unix.SignalName(e.Signal), e.Signal.String()) // a real-time signal has no name
 }
 
-// Run starts the process and waits for it to end. If stop is requested, Run makes the process end
-// within the stop budget; if ctx ends first, within the times of localLadder. It returns only after
-// the process has ended, and kills what is left of its group. The error says that the process could
-// not be started.
+// Run starts the process and waits for it to end. If a stop is requested, Run makes the process end within the stop's
+// budget. If ctx ends first, it does so within the times of localLadder. But if the cause of ctx is errTooLarge, the
+// process gets only one SIGINT, and may take its time.
+//
+// Run returns only after the process has ended, and kills what is left of its group. The error says that the process
+// could not be started.
 func (p process) Run(ctx context.Context, stop *Stop) (Exit, error) {
 	cmd := exec.Command(p.Command[0], p.Command[1:]...)
 	cmd.Dir, cmd.Env, cmd.Stdin = p.Dir, p.Env, p.Stdin

@@ -8,8 +8,9 @@ import (
 )
 
 // Read runs a command that changes nothing and takes no lock. The NAME=value pairs in env are added to its environment,
-// and override it. Read passes the standard output to read while the command runs, and kills the command when ctx ends
-// or a stop is requested. The error is that of read, or says that the command could not be started.
+// and override it. The function in the last argument gets the standard output while the command runs. Read kills the
+// command when ctx ends or a stop is requested. The error is that of the function, or says that the command could not
+// be started.
 func (r *Runtime) Read(ctx context.Context, args, env []string, read func(io.Reader) error) (Exit, *Output, error) {
 	ctx, cancel := r.Stop.Context(ctx)
 	defer cancel()

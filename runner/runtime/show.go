@@ -25,7 +25,8 @@ func (r *Runtime) ShowPlan(ctx context.Context, file string) (*tfjson.Plan, Exit
 	return r.ShowPlanIn(ctx, file, shown)
 }
 
-// ShowPlanIn is like [Runtime.ShowPlan], but leaves the JSON in the file shown, which the caller removes.
+// ShowPlanIn is like [Runtime.ShowPlan], but writes the JSON to the file that its last argument names, and leaves it
+// there. The caller has to remove that file.
 func (r *Runtime) ShowPlanIn(ctx context.Context, file, shown string) (*tfjson.Plan, Exit, *Output, error) {
 	exit, output, err := r.captureFile(ctx, Args{}.Show(file), shown)
 	if err != nil || exit.Code != 0 {

@@ -80,7 +80,8 @@ func (r *Runtime) ask(ctx context.Context, args []string) ([]byte, error) {
 	return document.kept, nil
 }
 
-// bounded keeps what is written to it up to a limit, and calls full when there is more.
+// bounded keeps what is written to it up to a limit. For each write beyond the limit, it calls the function in its
+// field full.
 type bounded struct {
 	kept []byte
 	most int // in bytes

@@ -54,8 +54,8 @@ func (w Work) HasPlugin() bool {
 	return false
 }
 
-// Idle reports whether the processes have only waited since then. It returns false if no process is
-// visible.
+// Idle reports whether the processes have only waited between an earlier measurement, its argument, and w. It returns
+// false if no process is visible.
 func (w Work) Idle(since Work) bool {
 	if len(w) == 0 {
 		return false

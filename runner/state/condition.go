@@ -48,7 +48,7 @@ func LockedBy(holder string) error {
 	return &Error{Reason: Locked, Err: fmt.Errorf("%s: wait for the holder, or make sure that it is dead and release the lock by its ID", holder)}
 }
 
-// CheckInputs checks that the state was made from inputs with the hash today. If not, it returns an
+// CheckInputs checks that the state was made from the current inputs, whose hash is its argument. If not, it returns an
 // error with the reason [WithoutInputsHash] or [InputsChanged].
 func (s *Summary) CheckInputs(today string) error {
 	switch s.InputsHash {

@@ -83,7 +83,8 @@ func (m *member) Read(p []byte) (int, error) {
 var errTooLarge = fmt.Errorf("the state is too large: it has more than %d bytes; it may be sound, so save it with captf state pull, "+
 	"split it or make it smaller with the runtime, and bring it back with captf state push --force", MaxSize)
 
-// bounded returns an error once more than left bytes were read.
+// bounded is a reader with a size limit. The field left has the number of bytes that may still be read. Beyond that,
+// Read returns an error with the reason [TooLarge].
 type bounded struct {
 	r    io.Reader
 	left int64

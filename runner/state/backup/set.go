@@ -94,12 +94,11 @@ func (s Set) Complete() bool { return s.stored().Complete() }
 // directory restore of its configuration.
 func (s Set) Secrets() []string { return s.stored().Secrets() }
 
-// CheckLineage returns an error that matches [ErrLineage] if the set must not replace the current
-// state because its lineage differs. The current summary is nil if there is no state or it cannot
-// be read.
+// CheckLineage returns an error that matches [ErrLineage] if the set must not replace the current state because its
+// lineage differs. The summary of the current state is nil if there is no state or it cannot be read.
 //
-// If asked is not empty, it is the lineage that a person asked for by name. A set of that lineage
-// may then replace any state, and a set of any other lineage may replace none.
+// The second argument is empty, or is a lineage that a person has asked for by name. A set of that lineage may then
+// replace any state, and a set of any other lineage may replace none.
 func (s Set) CheckLineage(current *state.Summary, asked string) error {
 	return s.stored().CheckLineage(current, asked)
 }

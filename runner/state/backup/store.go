@@ -36,12 +36,11 @@ func (s Store) copies() copies.Store {
 	return copies.Store{Secrets: clientgo.Secrets{Client: s.Secrets}, Now: s.Now}
 }
 
-// Take backs up a state that [chunks.API.Gather] has read. It returns made as false if there is a
-// complete backup of this state already, and completes a backup that was interrupted.
+// Take backs up a state that [chunks.API.Gather] has read. The result made is false if this state has a complete backup
+// already. Take completes a backup that was interrupted.
 //
-// If the state cannot be read, the error has a [state.Reason]; with [state.NotFound] there is
-// nothing to back up. Any other error is that of the API server and names the Secret. After an
-// error there is no backup to rely on.
+// If the state cannot be read, the error has a [state.Reason]; with [state.NotFound] there is nothing to back up. Any
+// other error is that of the API server and names the Secret. After an error there is no backup to rely on.
 func (s Store) Take(ctx context.Context, from *chunks.Set) (set Set, made bool, err error) {
 	taken, made, err := s.copies().Take(ctx, clientgo.State(from))
 	return setOf(taken), made, err
@@ -72,9 +71,9 @@ func (s Store) Remove(ctx context.Context, set Set) error {
 	return s.copies().Remove(ctx, set.stored())
 }
 
-// Prune removes all complete backups of the object's state except the newest keep, and incomplete
-// ones older than [Abandoned]. It never removes a rescue set, or the last backup of a forgotten state.
-// It returns the names of the removed sets, also if it fails halfway.
+// Prune removes the old backups of the object's state. The parameter keep is how many of the newest complete backups
+// stay. An incomplete backup is removed once it is older than [Abandoned]. Prune never removes a rescue set, or the
+// last backup of a forgotten state. It returns the names of the removed sets, also if it fails halfway.
 func (s Store) Prune(ctx context.Context, object naming.Object, keep int) (removed []string, err error) {
 	return s.copies().Prune(ctx, object, keep)
 }
@@ -121,8 +120,8 @@ func (s Store) Accept(ctx context.Context, object naming.Object, lineage string)
 	return s.copies().Accept(ctx, object, lineage)
 }
 
-// Endorse records that the state in from has replaced another on purpose. It backs the state up, calls [Store.Accept]
-// for its lineage, and makes its backup the newest. The errors are those of [Store.Take].
+// Endorse records that the given state has replaced another on purpose. It backs the state up, calls [Store.Accept] for
+// its lineage, and makes its backup the newest. The errors are those of [Store.Take].
 func (s Store) Endorse(ctx context.Context, from *chunks.Set) error {
 	return s.copies().Endorse(ctx, clientgo.State(from))
 }

@@ -55,13 +55,14 @@ type Adopted struct {
 	Set *Set
 }
 
-// Adopt makes the object an owner of every chunk and of the lock Lease, adds the labels by which
-// the backend finds the state, and finally writes the inputs hash to the base Secret.
+// Adopt makes the object an owner of every chunk and of the lock Lease, adds the labels by which the backend finds the
+// state, and finally writes the inputs hash to the base Secret. With [Adoption.Disown] it removes the object's owner
+// references instead of adding them. It leaves the Lease alone while the lock is held, unless [Adoption.LockIsStale] is
+// set.
 //
-// It writes only metadata, only where something has to change, and only over the version that it
-// read. If a Secret was changed in between, Adopt reads it again and retries a few times, so it
-// never undoes the write of someone else. An inputs hash that another adoption wrote in the
-// meantime stays.
+// It writes only metadata, only where something has to change, and only over the version that it read. If a Secret was
+// changed in between, Adopt reads it again and retries a few times, so it never undoes the write of someone else. An
+// inputs hash that another adoption wrote in the meantime stays.
 //
 // After an error, gather and adopt again in the next pass; what was already written stays.
 func (a API) Adopt(ctx context.Context, set *Set, want Adoption) (Adopted, error) {

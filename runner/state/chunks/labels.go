@@ -59,8 +59,8 @@ func (s *Set) selector() (map[string]string, error) {
 	return naming.BackendSelector(naming.Suffix(s.Object), own), nil
 }
 
-// mislabelled returns an error with the reason state.Mislabelled that lists all of wrong, or nil if
-// there are none.
+// mislabelled returns an error with the reason state.Mislabelled that lists the given Secrets and their labels at
+// fault, or nil if the list is empty.
 func mislabelled(wrong []Mislabelling) error {
 	if len(wrong) == 0 {
 		return nil

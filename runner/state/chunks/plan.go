@@ -63,9 +63,9 @@ func (p plan) patch(meta *metav1.ObjectMeta, hash string) ([]byte, error) {
 	return json.Marshal(map[string]any{"metadata": change})
 }
 
-// owners returns the owner references with the object's own added, and whether that is a change. It
-// removes references to the object that have an old UID or are controller references, and keeps
-// those to other owners.
+// owners returns the owner references with the object's own added, and whether that is a change. It removes references
+// to the object that have an old UID or are controller references, and keeps those to other owners. With
+// [Adoption.Disown], it removes every reference to the object, and adds none.
 func (p plan) owners(have []metav1.OwnerReference) ([]metav1.OwnerReference, bool) {
 	o := p.want.Owner
 	own := metav1.OwnerReference{APIVersion: o.APIVersion, Kind: o.Kind, Name: o.Name, UID: o.UID}

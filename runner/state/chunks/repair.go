@@ -15,9 +15,9 @@ type Pass struct {
 	JobRuns bool
 }
 
-// Repair adopts the chunks whose owner reference is missing or outdated, such as a part that a
-// refresh created or a state that was restored. It does nothing while the object is paused or a Job
-// is running, and never changes the inputs hash, whatever want says.
+// Repair adopts the chunks whose owner reference is missing or outdated, such as a part that a refresh created or a
+// state that was restored. With [Adoption.Disown] it removes the object's references instead. It does nothing while the
+// object is paused or a Job is running. It ignores [Adoption.InputsHash], and never changes the state's inputs hash.
 //
 // Repair returns an event, or nil if nothing was changed. The error is that of [API.Adopt].
 func (a API) Repair(ctx context.Context, set *Set, want Adoption, pass Pass) (*event.Event, error) {

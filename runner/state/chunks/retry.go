@@ -16,7 +16,8 @@ const tries = 8
 // errMoved means that the object has changed since it was read.
 var errMoved = errors.New("others keep changing it: try again in the next pass")
 
-// retry repeats try with growing pauses while it returns errMoved.
+// retry calls the function again, with growing pauses, while it returns errMoved. It gives up after the number of
+// attempts in [tries].
 func retry(ctx context.Context, try func() error) error {
 	policy := backoff.NewExponentialBackOff(backoff.WithInitialInterval(10*time.Millisecond), backoff.WithMaxInterval(500*time.Millisecond), backoff.WithMaxElapsedTime(0))
 	once := func() error {

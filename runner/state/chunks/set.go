@@ -23,8 +23,7 @@ type Set struct {
 	Hidden []corev1.Secret
 }
 
-// Source returns the state for reading. Set applied if the object has been applied before, so that
-// there must be a state.
+// Source returns the state for reading. Pass true if the object has been applied before, so that there must be a state.
 func (s *Set) Source(applied bool) state.Source {
 	source := state.Source{Suffix: naming.Suffix(s.Object), Applied: applied}
 	for _, secret := range s.Found {
@@ -40,9 +39,9 @@ func (s *Set) Source(applied bool) state.Source {
 	return source
 }
 
-// Read returns a summary of the state. See [Set.Source] for applied. The error is that of
-// [state.Source.Read], or has the reason [state.Mislabelled] if a chunk is hidden: the remaining
-// ones would not be the whole state. A state that can be read may still fail [Set.CheckLabels].
+// Read returns a summary of the state. Pass true if the object has been applied before, so that there must be a state.
+// The error is that of [state.Source.Read], or has the reason [state.Mislabelled] if a chunk is hidden: the remaining
+// chunks would not be the whole state. A state that can be read may still fail [Set.CheckLabels].
 func (s *Set) Read(applied bool) (*state.Summary, error) {
 	if len(s.Hidden) > 0 {
 		return nil, s.CheckLabels()

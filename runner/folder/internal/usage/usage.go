@@ -301,8 +301,8 @@ func mayBePath(written string) bool {
 	return strings.Contains(written, "/") || written == "." || written == ".."
 }
 
-// paths treats each string in value for which accept is true as a path, and returns where it leads on this machine. It
-// skips absolute paths that are not derived from the root's directory.
+// paths treats the strings in a value as paths, and returns where they lead on this machine. It takes only the strings
+// that the function accept returns true for, and skips absolute paths that are not derived from the root's directory.
 func (s *scope) paths(value cty.Value, accept func(string) bool) (found []string) {
 	for _, leaf := range cty.DeepValues(value) {
 		written, whole := text(leaf)
@@ -316,7 +316,9 @@ func (s *scope) paths(value cty.Value, accept func(string) bool) (found []string
 	return found
 }
 
-// locate returns the place on this machine that a path means to a runtime in the root.
+// locate returns the place on this machine that a path means to a runtime that works in the root module's directory.
+// fixed is true for a path that does not depend on that directory, and so means another place in a Job: one that is
+// written as an absolute path, or starts with ~.
 func (w *walker) locate(written string) (path string, fixed bool) {
 	if rest, derived := strings.CutPrefix(written, here); derived {
 		return filepath.Clean(cmp.Or(rest, "/")), false

@@ -16,8 +16,8 @@ import (
 	"github.com/captf/captf-runner/runner/launch/internal/label"
 )
 
-// checkFixed returns an error if job differs from before in something that the launcher relies on: one of the parts
-// that [fixed] returns, or an existing label or annotation.
+// checkFixed compares a changed Job with its earlier version. It returns an error if they differ in something that the
+// launcher relies on: one of the parts that [fixed] returns, or an existing label or annotation.
 func checkFixed(before, job *batchv1.Job) error {
 	was := fixed(before)
 	is := fixed(job)
@@ -36,7 +36,7 @@ func checkFixed(before, job *batchv1.Job) error {
 	return nil
 }
 
-// markChange is one map of labels or annotations of a Job, before and after a patch or a hook has changed it.
+// markChange is one map of labels or annotations of a Job, before and after [Patch] or [Adjust] has changed it.
 type markChange struct {
 	name    string
 	was, is map[string]string
@@ -55,7 +55,7 @@ type part struct {
 	value any
 }
 
-// fixed returns the parts of a Job that neither a patch nor a hook may change, for these reasons:
+// fixed returns the parts of a Job that neither [Patch] nor [Adjust] may change, for these reasons:
 //
 //   - The launcher finds a Job by its name and its owner. It needs the Job to have exactly one pod, and to stay until
 //     its outcome is recorded.
@@ -107,10 +107,11 @@ func checkMarks(was, is *batchv1.Job) error {
 }
 
 // checkPod returns an error if a patch has added a container to the pod, or has changed its ServiceAccount, containers
-// or volumes. Only the work volume may be replaced, or get a limit.
+// or volumes. A patch may add init containers, volumes, mounts and environment variables. Of the existing volumes, only
+// the work volume may be replaced, or get a limit.
 //
-// A hook is not checked this strictly, because a slip is more likely in a patch file: there, a misspelt name adds a
-// container.
+// The changes of [Adjust] are not checked this strictly, because a slip is more likely in a patch file: there, a
+// misspelt name adds a container.
 func checkPod(was, is *corev1.PodSpec) error {
 	if is.ServiceAccountName != was.ServiceAccountName {
 		return errors.New("changed the ServiceAccount: name it with --service-account or Template.ServiceAccount")
@@ -152,8 +153,8 @@ func checkPod(was, is *corev1.PodSpec) error {
 	return nil
 }
 
-// extends reports whether the container is runs the same image and command as was, has no restart policy, and still has
-// all variables and mounts of was.
+// extends reports whether a patched container, the first argument, only adds to the original container: it has the same
+// name, image, command and arguments, no restart policy, and still all variables and mounts of the original.
 func extends(is, was corev1.Container) bool {
 	return is.Name == was.Name && is.Image == was.Image && is.RestartPolicy == nil && slices.Equal(is.Command, was.Command) && slices.Equal(is.Args, was.Args) &&
 		hasAll(is.Env, was.Env) && hasAll(is.EnvFrom, was.EnvFrom) && hasAll(is.VolumeMounts, was.VolumeMounts)

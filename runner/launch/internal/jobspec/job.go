@@ -53,7 +53,7 @@ func (s Spec) Job() *batchv1.Job {
 			PodFailurePolicy:      podFailurePolicy(),
 			Template: corev1.PodTemplateSpec{
 				ObjectMeta: metav1.ObjectMeta{
-					// a copy, because a hook may change the labels of only the Job or only the pod
+					// a copy, because [Adjust] may change the labels of only the Job or only the pod
 					Labels:      maps.Clone(s.Meta.Labels),
 					Annotations: s.podAnnotations(),
 				},

@@ -153,9 +153,9 @@ const (
 	tempPath   = "/tmp"
 )
 
-// AddTemp gives the runner a writable /tmp, where modules commonly write their archives. Call it after the patch and
-// the hook, which may have mounted a /tmp of their own. needed has paths in the image that the run needs. If one of
-// them is below /tmp, nothing is mounted, because the mount would hide it.
+// AddTemp gives the runner a writable /tmp, where modules commonly write their archives. Call it after [Patch] and
+// [Adjust], which may have mounted a /tmp of their own. The further arguments are paths in the image that the run
+// needs. If one of them is below /tmp, nothing is mounted, because the mount would hide it.
 func AddTemp(job *batchv1.Job, needed ...string) {
 	pod := &job.Spec.Template.Spec
 	runner := runnerOf(pod)

@@ -14,8 +14,8 @@ import (
 var defaultRequests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m"), corev1.ResourceMemory: resource.MustParse("64Mi")}
 
 // AddRequests gives the runner the default request for each resource for which its container has neither a request nor
-// a limit. A limit is enough, because Kubernetes uses it as the request, and would refuse a request above it. Call
-// AddRequests after the patch and the hook.
+// a limit. A limit is enough, because Kubernetes uses it as the request, and would refuse a request above it. If the
+// pod has pod-level resources, nothing is added. Call AddRequests after [Patch] and [Adjust].
 func AddRequests(job *batchv1.Job) {
 	pod := &job.Spec.Template.Spec
 	if pod.Resources != nil {
@@ -36,9 +36,9 @@ func AddRequests(job *batchv1.Job) {
 	ShareResources(job, before)
 }
 
-// ShareResources gives the init container the runner's resources, because a quota demands them of every container.
-// before is the resources that both containers had at first. If a patch or a hook has changed the init container's
-// resources since, it keeps them.
+// ShareResources gives the init container the runner's resources, because a quota demands them of every container. The
+// second argument has the resources that both containers had at first. If [Patch] or [Adjust] has changed the init
+// container's resources since, it keeps them.
 func ShareResources(job *batchv1.Job, before corev1.ResourceRequirements) {
 	pod := &job.Spec.Template.Spec
 	for i, c := range pod.InitContainers {

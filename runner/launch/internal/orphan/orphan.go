@@ -57,7 +57,8 @@ func (r *Registry) Ensure(ctx context.Context, leases lease.Leases, owner metav1
 	return nil
 }
 
-// Ask reads the marker of an owner that is being deleted.
+// Ask reads the marker of an owner that is being deleted. If the marker has lost its owner reference, Ask records that
+// in an annotation and gives the reference back, so that the marker is deleted with its object.
 func (r *Registry) Ask(ctx context.Context, leases lease.Leases, owner metav1.OwnerReference) (Finding, error) {
 	r.known.Delete(owner.UID)
 	marker, err := leases.Get(ctx, Name(owner.UID), metav1.GetOptions{})

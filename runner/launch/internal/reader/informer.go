@@ -192,8 +192,8 @@ func (i *informer[T]) expect(version string) {
 	}
 }
 
-// reached reports whether the resource version is goal or a later one. It reports true for an empty goal, and false if
-// the two cannot be compared.
+// reached reports whether a resource version is the same as the goal, or later. It reports true for an empty goal, and
+// false if the two cannot be compared.
 func reached(version, goal string) bool {
 	if goal == "" {
 		return true

@@ -45,7 +45,8 @@ func Split(files map[string][]byte) (Parts, error) {
 	return parts, nil
 }
 
-// secrets returns a Secret for each part. Each has the metadata of first, but for its name.
+// secrets returns a Secret for each part. The argument is the metadata of the first Secret. The other Secrets get the
+// same metadata, with another name.
 func (p Parts) secrets(first metav1.ObjectMeta) (parts []*corev1.Secret) {
 	if len(p) > 1 {
 		first.Annotations[naming.AnnotationParts] = strconv.Itoa(len(p))

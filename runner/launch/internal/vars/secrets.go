@@ -21,7 +21,8 @@ func (s Secrets) In(output json.RawMessage) bool {
 	return slices.ContainsFunc(s, func(secret json.RawMessage) bool { return reveals(output, secret) })
 }
 
-// reveals reports whether the JSON of an output contains a string or a number that is in secret.
+// reveals reports whether the JSON of an output contains a string or a number that is in secret, at any depth. A value
+// with fewer than minSecret characters does not count.
 func reveals(output, secret json.RawMessage) bool {
 	var list []json.RawMessage
 	var members map[string]json.RawMessage

@@ -32,7 +32,7 @@ func (v Source) String() string {
 	return "ConfigMap " + v.ConfigMap
 }
 
-// valueOf returns the value of a variable as JSON. read caches the Secrets and ConfigMaps that were read before.
+// valueOf returns the value of a variable as JSON. The map caches the Secrets and ConfigMaps that were read before.
 func (c Clients) valueOf(ctx context.Context, v Source, read map[string]content) (json.RawMessage, error) {
 	if (v.Secret == "") == (v.ConfigMap == "") {
 		return nil, errors.New("name either a Secret or a ConfigMap")

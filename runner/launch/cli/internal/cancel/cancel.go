@@ -91,8 +91,8 @@ func (r Request) Run(ctx context.Context, screen *display.Screen) error {
 	return nil
 }
 
-// cancelAll cancels the selected Jobs. If another command was just about to create the successor of one, cancelAll
-// waits up to [successor.PassTimeout] for the new Job, and cancels that too.
+// cancelAll cancels the selected Jobs. If another command was just about to create the successor of a cancelled Job,
+// cancelAll waits up to [successor.PassTimeout] for the new Job, and cancels that too.
 func (c *canceller) cancelAll(ctx context.Context) error {
 	var failures error
 	var lastMark time.Time

@@ -79,8 +79,9 @@ func (f *follower) approves(op naming.Op, plan review.Review) bool {
 	return strings.TrimSpace(line) == "yes"
 }
 
-// readLine returns the next line that the user types. answered is false if an interrupt comes first, or late fires. The
-// read then stays pending, and the next call gets its line, so that two goroutines never read the keyboard at once.
+// readLine returns the next line that the user types. answered is false if an interrupt or a value on the channel late
+// comes first. The read then stays pending, and the next call gets its line, so that two goroutines never read the
+// keyboard at once.
 func (f *follower) readLine(late <-chan time.Time) (line string, answered bool) {
 	if f.typed == nil {
 		f.typed = make(chan string, 1)

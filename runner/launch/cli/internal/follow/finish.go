@@ -129,8 +129,9 @@ func (f *follower) secret(ctx context.Context, name string) (*corev1.Secret, err
 	})
 }
 
-// printDiff prints the diff that a run has stored in a Secret, unless the user has already seen it when asked for an
-// approval.
+// printDiff prints the diff that a run has stored in a Secret. It prints nothing if the user has already seen the diff
+// when asked for an approval, or if the run has failed for another reason than a policy. On a terminal it also skips
+// the diff of an apply that has only finished the rest of an approved plan.
 func (f *follower) printDiff(ctx context.Context, run launch.Run) {
 	var name string
 	r := run.Outcome.Result

@@ -245,7 +245,9 @@ func (f *follower) created(r launch.Report, last *launch.Run) (done bool) {
 	return f.request.Detach
 }
 
-// follow shows the log of a Job, or what keeps it from having one.
+// follow shows the log of a Job, or the warnings that explain why it has no log yet. If the run is not the one that
+// this command follows, it only says that the command waits for that run, and shows the warnings. In both cases it ends
+// a Job whose pod will never be admitted; see [follower.stopIfForbidden].
 func (f *follower) follow(ctx context.Context, run launch.Run, message string) {
 	if !f.includes(run) {
 		f.Screen.Once("waiting for the end of job %s: %s; %s launch attach %s -n %s follows it, and launch cancel stops it",

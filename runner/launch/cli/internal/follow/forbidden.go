@@ -52,7 +52,8 @@ func (f *follower) stopIfForbidden(ctx context.Context, run launch.Run, events [
 const quotaPatience = time.Minute
 
 // lastingRefusal returns the message of an event which shows that the Job will get no pod, however long it waits, or
-// else "". A quota must have kept refusing the pod for [quotaPatience], counted from started at the earliest.
+// else "". A refusal by a quota counts only if the quota has kept refusing the pod for [quotaPatience]. Events from
+// before this command's start time, the parameter started, do not count towards that.
 func lastingRefusal(events []corev1.Event, job types.UID, started time.Time) string {
 	var byQuota []corev1.Event
 	for _, e := range events {

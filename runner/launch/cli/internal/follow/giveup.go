@@ -16,7 +16,8 @@ func (f *follower) giveUp(ctx context.Context, cause error) error {
 	if !f.knowsEnd() {
 		looking, cancel := context.WithTimeout(ctx, successor.PassTimeout)
 		defer cancel()
-		runs, _ := f.launcher.Clients.Look(looking, f.id) // ignore the error, which is most likely cause again
+		// Ignore the error. It is most likely the same as the one that has made the command give up.
+		runs, _ := f.launcher.Clients.Look(looking, f.id)
 		f.noteEnd(runs)
 	}
 	if !f.knowsEnd() {

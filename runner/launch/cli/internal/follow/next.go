@@ -25,8 +25,9 @@ func (f *follower) incidentOf(ctx context.Context, run launch.Run) *history.Inci
 	return summary.Incident
 }
 
-// wayOn returns the lines that tell the user what to do after a run has stopped unfinished. in is the incident that run
-// belongs to, or nil. overtaken names a later Job that has changed the stack, if any.
+// wayOn returns the lines that tell the user what to do after a run has stopped unfinished. The parameter in is the
+// incident that the run belongs to (see [follower.incidentOf]), or nil. The parameter overtaken names a later Job that
+// has changed the stack, if any.
 //
 // If the lines ask a recovery question that the runner has asked too, wayOn also removes the runner's version from the
 // log that is still to be printed.

@@ -24,8 +24,9 @@ func (l *podLog) showQuestion() {
 	l.question = nil
 }
 
-// dropQuestion removes the held-back lines of the runner's question that captf launch is about to repeat in said. It
-// removes none if said lacks one of the indented lines, which are the possible answers and the listed objects.
+// dropQuestion removes the held-back lines of the runner's question that captf launch is about to repeat. The parameter
+// said has the lines that captf launch will print. If they lack one of the question's indented lines, which are the
+// possible answers and the listed objects, nothing is removed.
 func (l *podLog) dropQuestion(said []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -38,9 +39,10 @@ func (l *podLog) dropQuestion(said []string) {
 	}
 }
 
-// replaceExcerpt avoids a repeated question for a run whose log was not available. The command would then print
-// excerpt, the error text from the run's result, which has the first recovery question too. replaceExcerpt sets the
-// final line instead, to only those notes of excerpt that the lines in said do not repeat.
+// replaceExcerpt avoids a repeated question for a run whose log was not available. Without a log, the command prints
+// the excerpt, which is the error text from the run's result and has the first recovery question too. replaceExcerpt
+// sets the final line, which is printed in its place, to only those notes of the excerpt that captf launch does not
+// print itself. The parameter said has the lines that captf launch prints.
 func (l *podLog) replaceExcerpt(excerpt string, said []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -55,8 +57,8 @@ func (l *podLog) replaceExcerpt(excerpt string, said []string) {
 	}
 }
 
-// repeats reports whether the lines in said, which captf launch prints, contain all that one line of the runner says.
-// If that line suggests an answer, only its --import or --dismiss flags are compared.
+// repeats reports whether the lines that captf launch prints, the parameter said, contain all that one line of the
+// runner says. If the runner's line suggests an answer, only its --import or --dismiss flags are compared.
 func repeats(said []string, line string) bool {
 	text := strings.ToLower(strings.Join(said, "\n")) + "\n"
 	line = strings.ToLower(strings.TrimSpace(line))

@@ -89,7 +89,8 @@ func (in inputs) stillPassed(last *launch.Access, d launch.Desired) []string {
 		return !slices.ContainsFunc(in.EnvFrom, func(given corev1.EnvFromSource) bool { return equality.Semantic.DeepEqual(given, source) })
 	}
 	sameSecrets := len(last.EnvFrom) > 0 && !slices.ContainsFunc(last.EnvFrom, lacks)
-	// [inputs.checkOmitted] then demands the values before a Job exists, which also works with an older runner.
+	// For a drift check, a destroy or the like, repeat no pattern. If a variable then has no value,
+	// [inputs.checkOmitted] demands it before a Job exists, which also works with an older runner.
 	if !sameSecrets && d.Maintains() {
 		return nil
 	}

@@ -61,7 +61,7 @@ func (o *Options) maySet(block *root.Backend, key string) bool {
 }
 
 // checkShell refuses a launch whose Job would use another state than Terraform would use in the user's shell, because
-// the workspace or the backend settings differ. in must already have the defaults from the last apply.
+// the workspace or the backend settings differ. The inputs must already have the defaults from the last apply.
 func (e Env) checkShell(ctx context.Context, secrets typedv1.SecretInterface, o *Options, in inputs) error {
 	variable := os.Getenv("TF_WORKSPACE")
 	selected := variable
@@ -88,7 +88,8 @@ func (e Env) checkShell(ctx context.Context, secrets typedv1.SecretInterface, o 
 }
 
 // checkInit refuses a folder that terraform init has set up with other backend settings than the Job would get, because
-// the Job might then use another state. given returns the Job's settings from outside the backend block, as KEY=VALUE.
+// the Job might then use another state. The function given must return the settings that the Job gets from outside the
+// backend block, as KEY=VALUE.
 func checkInit(dir string, block *root.Backend, given func() []string) error {
 	data := filepath.Join(dir, ".terraform")
 	text, _ := os.ReadFile(filepath.Join(data, barestate.File))

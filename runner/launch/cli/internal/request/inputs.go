@@ -246,8 +246,8 @@ func (in *inputs) takeImage(last inputs) {
 	}
 }
 
-// takeVariables adds the last apply's variables, except for those named in given, which the command line sets. The
-// added ones have lower precedence. It reports whether it has added any.
+// takeVariables adds the last apply's variables, except for those that the command line sets, which the parameter given
+// names. The added variables have lower precedence. It reports whether it has added any.
 func (in *inputs) takeVariables(last inputs, given []string) bool {
 	kept := slices.DeleteFunc(slices.Clone(last.VarFiles), func(file string) bool {
 		name, single := runflag.VariableOf(file)
@@ -265,8 +265,9 @@ func (in *inputs) takeVariables(last inputs, given []string) bool {
 		name, _, _ := strings.Cut(pair, "=")
 		return slices.Contains(given, name)
 	})
-	// If the root module is generated anew, do not declare the variables of the recorded one, which may have had their
-	// values in it.
+	// Take the recorded list of declared variables only if the Job gets existing files as its root module. A root
+	// module that is generated anew must not declare them, because their values may have been in the files of the
+	// recorded root module, which this Job does not get.
 	if in.root != nil || in.folder != nil {
 		in.call.Declared = last.call.Declared
 	}

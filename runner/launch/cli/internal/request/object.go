@@ -51,8 +51,8 @@ func (o *Object) Template() launch.Template         { return o.given.Template }
 // Files always fails. The launcher never calls it, because it gets the files from [Object.Complete].
 func (o *Object) Files(context.Context) (map[string][]byte, error) { return nil, errors.ErrUnsupported }
 
-// Complete returns the Job's template and files. It fills in what the command line leaves out from last, the record of
-// the last apply. now describes the current state. Both may be nil.
+// Complete returns the Job's template and files. It fills in what the command line leaves out from the record of the
+// last apply, the parameter last. The parameter now describes the current state. Both may be nil.
 func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Template, map[string][]byte, error) {
 	applied := last
 	if !o.given.usesRecord {
@@ -161,7 +161,8 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	found.desired = launch.Desired{
 		Op: o.op, Once: true, Scope: o.scope(), AttachPlanJSON: o.planJSON != "",
 		UseApplied: o.op == naming.Recover && given.usesRecord && !given.namesRoot(),
-		// The launcher starts one Job for each tick, so a new tick gives every command a run of its own.
+		// The launcher runs an operation once for each value of Tick, so the current time gives every command a run of
+		// its own.
 		Tick:     time.Now().UTC().Format(time.RFC3339Nano),
 		Approval: launch.Approval{GuardDeletes: o.guardDeletes, ExpectPlan: o.approve, Await: await},
 		Restore:  launch.Restore{Set: o.backup, Lineage: o.lineage},

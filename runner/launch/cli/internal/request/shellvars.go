@@ -48,7 +48,10 @@ func readShell(ctx context.Context, secrets typedv1.SecretInterface) shellVariab
 
 // withShell returns the inputs with the shell's TF_VAR_ values for the variables that nothing else sets, which is the
 // precedence that Terraform gives them. The notes say for each TF_VAR_ variable whether it was taken, and never show
-// its value. repeated is the record of the last apply if the run repeats its variables, and otherwise nil.
+// its value.
+//
+// The parameter repeated is the record of the last apply if the run repeats that apply's variables, and otherwise nil.
+// With a record, only the ephemeral variables are taken from the shell.
 func (in inputs) withShell(repeated *launch.Record) (_ inputs, notes []string, err error) {
 	if len(in.shell.values) == 0 {
 		return in, nil, nil

@@ -34,8 +34,8 @@ type upload struct {
 	transient bool   // the folder has a file that must not be stored, so the apply is not recorded
 }
 
-// addTo packs the folder, and sets it as the root module of in. last is the record of the last apply, and now describes
-// the current state. Both may be nil.
+// addTo packs the folder, and makes it the root module of the inputs. The parameter last is the record of the last
+// apply, and the parameter now describes the current state. Both may be nil.
 func (u *upload) addTo(in *inputs, last *launch.Record, now *state.Summary) error {
 	if err := u.pack(*in); err != nil {
 		return err
