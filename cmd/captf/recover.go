@@ -174,10 +174,8 @@ func nextFor(run journal.Run, e journal.Entry) string {
 	switch {
 	case e.Triggered && e.Status == journal.Planned:
 		return "replace_triggered_by was to replace it: the next apply sees to that, or warns; --dismiss leaves it to the plan"
-	case e.StateOnly() && e.Provisioning:
-		return "its provisioner was interrupted: the next apply makes it again, or asks; to answer, taint it, or --dismiss to keep it"
 	case e.StateOnly() && e.ImportID == "":
-		return "made again, unless the state has it"
+		return "made again, unless it was saved"
 	case e.Undeletable != "":
 		return e.Undeletable + ": finish it by hand, and untaint it"
 	case e.LostSecret != "" && !e.WithoutSecret:
@@ -196,9 +194,9 @@ func nextFor(run journal.Run, e journal.Entry) string {
 	case e.Status != journal.Created:
 		return "if one exists that the state lacks, --import it, or delete it if an apply has made another; else --dismiss"
 	case e.ID == "" && e.ImportID == "":
-		return "needs --import, unless the state has it"
+		return "needs --import, unless it was saved"
 	}
-	return "the next apply or destroy tries to import it, unless the state has it"
+	return "the next apply or destroy tries to import it, unless it was saved"
 }
 
 func (a *app) journalTable(out *output, views []entryView, where string) error {
