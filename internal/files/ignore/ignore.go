@@ -70,8 +70,9 @@ func (r Rules) Match(file string, isDir bool, wanted string) bool {
 	return false
 }
 
-// last returns the last rule that matches the path with these elements. The first floor elements are the wanted
-// directory of [Rules.Match], so a rule that excludes that directory or one above it does not count.
+// last returns the last rule that matches the path whose elements are names. names[:floor] is the directory that the
+// caller of [Rules.Match] includes in any case, so a rule that excludes that directory, or one above it, does not
+// count.
 func (r Rules) last(names []string, isDir bool, floor int) (rule, bool) {
 	for _, rule := range slices.Backward(r) {
 		if (isDir || !rule.dirOnly) && match(rule.names, names) {
