@@ -37,17 +37,17 @@ type Backend interface {
 	Holder(ctx context.Context) (*lock.Info, error)
 	// WaitFree waits until the lock is free or ctx ends.
 	WaitFree(ctx context.Context) (lock.Wait, error)
-	// Inspect checks whether a runtime can safely open the state. dead reports whether a holder of the lock is known to
-	// be dead, and so cannot be writing.
+	// Inspect checks whether a runtime can safely open the state. The function dead reports whether a holder of the
+	// lock is known to be dead, and so cannot be writing.
 	Inspect(ctx context.Context, dead func(*lock.Info) bool) (State, error)
 	// Peek returns the header of the state. The error matches errors.ErrUnsupported if this backend
 	// cannot tell.
 	Peek(ctx context.Context) (tfstate.Header, error)
-	// Fence makes sure that no write from the dead holder of the lock id can still succeed, in case one is on its way
-	// to the backend. Call it before releasing that lock, while nobody else may write.
+	// Fence makes sure that no write from the dead holder of the lock with this ID can still succeed, in case a write
+	// is on its way to the backend. Call it before releasing that lock, while nobody else may write.
 	Fence(ctx context.Context, id string) error
-	// Release releases the lock only if its ID is still id. It may use command to do so. command is nil if the runtime
-	// cannot be run.
+	// Release releases the lock only if it still has the given ID. It may use the function command to do so, which is
+	// nil if the runtime cannot be run.
 	Release(ctx context.Context, id string, command UnlockFunc) (lock.Unlock, error)
 	// Explain adds to a failure what the backend knows about its cause.
 	Explain(f *failure.Error)
@@ -72,7 +72,8 @@ type Secrets interface {
 	SecretSize(ctx context.Context) int64
 	// Managed returns the resources that the state had when it was last inspected.
 	Managed() tfstate.Managed
-	// Acquire takes the lock. If the lock with the ID dead is still held, it takes that over.
+	// Acquire takes the lock. The argument dead is the ID of a dead holder's lock, which Acquire takes over if it is
+	// still held.
 	Acquire(ctx context.Context, own lock.Info, dead string) error
 	// CanBackUp reports whether a launcher could back up the state. Call it only for a state that a runtime can read.
 	CanBackUp(ctx context.Context) (bool, error)
@@ -91,8 +92,8 @@ type Secrets interface {
 // ErrUnknownHolder marks a lock that a runtime could not get, although nobody is seen to hold it.
 var ErrUnknownHolder = errors.New(lock.Info{}.String())
 
-// Compare predicts the outcome of releasing the lock id, given the current holder, which is nil if the lock is free.
-// The outcome Released means that id still holds the lock, so that a release would succeed.
+// Compare predicts the outcome of releasing the lock with this ID, given the current holder, which is nil if the lock
+// is free. The outcome Released means that the lock still has that ID, so that a release would succeed.
 func Compare(holder *lock.Info, id string) lock.Unlock {
 	switch {
 	case holder == nil:

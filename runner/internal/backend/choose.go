@@ -87,8 +87,8 @@ func Choose(from Sources) (Choice, error) {
 	return own, err
 }
 
-// choose builds the settings of one backend from the given ones and the backend block. own is true for the root
-// module's own backend, under --own-backend.
+// choose builds the settings of one backend from the given settings and the backend block. The argument own is true for
+// the root module's own backend, under --own-backend.
 func (from Sources) choose(given []backendconfig.Setting, own bool) (Choice, error) {
 	kind, err := kindOf(from.Kind, given, from.Module)
 	if err != nil {
@@ -132,9 +132,9 @@ func (from Sources) InNamespace(namespace string) Sources {
 	return from
 }
 
-// CheckInitialised returns an error if the user has run init with -backend-config in the data directory data, for
-// another state than the chosen one, and no flag settles the difference. Terraform without the runner would keep using
-// that other state, so this run could create everything again.
+// CheckInitialised returns an error if the user has run init with -backend-config for another state than the chosen
+// one, and no flag settles the difference. The argument data is the data directory of that init. Terraform without the
+// runner would keep using that other state, so this run could create everything again.
 func (from Sources) CheckInitialised(chosen *Settings, data string) error {
 	recorded := Configured(filepath.Join(data, barestate.File))
 	if recorded.Kind != chosen.Kind || from.Stack != nil && chosen.Kind == "kubernetes" {
@@ -183,8 +183,9 @@ func (b block) differs(key, value string) bool {
 	return value != "" && b.sets(key) && b.constants[key] != value
 }
 
-// withNamespace gives the kubernetes backend the namespace fallback if neither a flag nor the block names one, because
-// the backend itself would use the namespace "default". former is [Choice.FormerNamespace].
+// withNamespace adds the fallback namespace to the settings of the kubernetes backend, unless a flag names a namespace
+// or the backend block may name another one. Without a namespace, the backend would use "default". The second result is
+// [Choice.FormerNamespace].
 func withNamespace(given []backendconfig.Setting, b block, fallback string) (_ []backendconfig.Setting, former string) {
 	if valueOf(given, "namespace") != "" {
 		return given, ""
@@ -250,8 +251,8 @@ func (s *Settings) checkOutlives(workdir string) error {
 	return nil
 }
 
-// splitPlace divides the settings of a run with --own-backend. place has the settings that locate the runner's Secrets,
-// and others has those for the root module's own backend.
+// splitPlace divides the settings of a run with --own-backend. The first result has the settings that locate the
+// runner's Secrets, and the second has the settings for the root module's own backend.
 func splitPlace(given []backendconfig.Setting) (place, others []backendconfig.Setting) {
 	for _, g := range given {
 		if slices.Contains(setting.Placing, g.Key) {

@@ -19,7 +19,7 @@ import (
 
 // Declare writes the files that init needs in dir to use this state. It selects the workspace, as `workspace select`
 // would. It also adds a backend block if the root module has none, since the state would otherwise stay in the pod and
-// be lost. added is true if it has added that block.
+// be lost. It adds no block if a file of the root module could not be read. It reports whether it has added the block.
 func (s *Settings) Declare(module *root.Module, dir *workdir.Dir) (added bool, err error) {
 	if s.Workspace != "" {
 		if err := errors.Join(os.MkdirAll(dir.Data(), 0o700), os.WriteFile(dir.Selected(), []byte(s.Workspace), 0o600)); err != nil {
@@ -86,8 +86,8 @@ func Configured(path string) *Settings {
 
 var pgLogin = lazyregexp.New(`[^/@]*@|\b(user|password)=[^\s&]*`)
 
-// Fingerprint returns a short name that identifies the state's location, such as "s3-" and a hash. configured is the
-// file in which init has recorded the backend's settings. getenv reads the runtime's environment.
+// Fingerprint returns a short name that identifies the state's location, such as "s3-" and a hash. The argument
+// configured is the file in which init has recorded the backend's settings. getenv reads the runtime's environment.
 func (s *Settings) Fingerprint(configured string, getenv func(string) string) string {
 	recorded, hash := Configured(configured), sha256.New()
 	for _, key := range setting.Locating {

@@ -10,8 +10,8 @@ import (
 )
 
 // ReadGiven parses the arguments of --backend-config, and returns each key once. A key may not be given twice as
-// KEY=VALUE. If a file has it too, the last value counts, as for init. home is the runner's home directory, for
-// expanding ~.
+// KEY=VALUE. If a file has it too, the last value counts, as for init. The argument home is the runner's home
+// directory, for expanding ~.
 func ReadGiven(args []string, home string) ([]backendconfig.Setting, error) {
 	all, err := backendconfig.Read(args)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // kindOf returns the type of backend on which --backend, the settings and the root module agree. It returns "" if only
-// the root module could tell, and module is nil or could not be read completely.
+// the root module could tell, and that is not read yet (nil) or could not be read completely.
 func kindOf(flag string, given []backendconfig.Setting, module *root.Module) (string, error) {
 	_, inferred := foreign(given, "")
 	if flag == "" && inferred == "kubernetes" { // the root module cannot override this

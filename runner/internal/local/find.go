@@ -18,9 +18,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// FindHome returns the [Home] of a module's state, for a run that starts in the directory start. env is the name from
-// --state. A module has to get the same state from wherever it is run, or everything would be created twice. So the
-// search covers start, the module's own directory, and the directories above both.
+// FindHome returns the [Home] of a module's state. The argument start is the directory in which the run starts, and env
+// is the name from --state. A module has to get the same state from wherever it is run, or everything would be created
+// twice. So the search covers the start directory, the module's own directory, and the directories above both.
 func FindHome(start, module, env string, log *slog.Logger) (Home, error) {
 	own := Home{home.In(start, module).Of(env)}
 	var found, claims []Home
@@ -34,7 +34,7 @@ func FindHome(start, module, env string, log *slog.Logger) (Home, error) {
 			continue
 		}
 		found = append(found, h)
-		// An empty state in the start directory still shows that runs from here are meant to have their own.
+		// An empty state in the start directory still shows that runs from here are meant to have a state of their own.
 		if written, _ := workdir.Exists(h.StatePath()); h.Holds() || written && h == own {
 			claims = append(claims, h)
 		}
@@ -100,7 +100,7 @@ func (h Home) is(other Home) bool {
 
 // CheckForeignState returns an error if the module has a terraform.tfstate from a run without the runner, and the
 // runner has no local state for it yet. The run would start with an empty state, and create everything again. That
-// holds even if the module declares a backend. selected is the workspace that the person has selected.
+// holds even if the module declares a backend. The argument selected is the workspace that the person has selected.
 func (s *Server) CheckForeignState(ctx context.Context, module, selected string) error {
 	page, err := s.states.Versions(ctx, s.Name, 0, 1)
 	if err != nil {
@@ -135,7 +135,7 @@ func (h Home) shortDir() string {
 	return h.Dir
 }
 
-// FindRuntime returns the first runtime on PATH.
+// FindRuntime returns tofu or terraform, whichever is on PATH, and prefers tofu. It also returns tofu if neither is.
 func FindRuntime() []string {
 	for _, name := range []string{"tofu", "terraform"} {
 		if _, err := exec.LookPath(name); err == nil {

@@ -109,8 +109,8 @@ func (r *Results) Settle(ctx context.Context, s *Server) {
 	}
 	r.Report.Earlier(r.earlier)
 	log, unnamed := r.Log, before.Count-len(before.Resources)
-	// The resources that the result does not name are reported only once. Keep the lists of changes, which alone name
-	// them.
+	// The resources that the result does not name are reported only once. Keep the files with the lists of changes,
+	// because nothing else names those resources.
 	if unnamed > 0 {
 		r.lists = nil
 		log = log.With("and more, in the list", unnamed, "list", before.Planned)

@@ -55,8 +55,8 @@ func supersedes(now, earlier home.Note) bool {
 }
 
 // KeepNote writes a note into the module that says where its state is. It updates the note after each write of the
-// state, so that a killed run leaves it too. It does so only if a search from the module would not find the state, or
-// if unmounted says that the state would be lost with its container.
+// state, so that a killed run leaves the note too. It does so only if a search from the module would not find the
+// state, or if the argument unmounted is true, which means that the state would be lost with its container.
 func (s *Server) KeepNote(ctx context.Context, module string, unmounted bool, log *slog.Logger) {
 	if !unmounted && slices.Contains(home.Candidates(module, module, s.Home.Env), s.Home.Home) {
 		return

@@ -45,7 +45,7 @@ func (p *Project) Claim(ctx context.Context, claimer workdir.Claimer, path strin
 }
 
 // Leftovers returns what earlier runs have left, as a launcher would pass it to a Job: the ID of the stale lock to
-// release, and the places of unsaved states. given is the ID from --force-unlock, or "".
+// release, and the places of unsaved states. The argument given is the ID from --force-unlock, or "".
 func (p *Project) Leftovers(ctx context.Context, server *Server, given string) (staleLock string, _ rescue.Places, _ error) {
 	stale, states, err := p.Dirs.Leftovers(ctx, server)
 	if err != nil {
@@ -93,7 +93,7 @@ func (p *Project) Recovered(ctx context.Context) error {
 	return p.claimWorkspace()
 }
 
-// Conclude writes back what the run has changed in the module, calls end, and finishes the result.
+// Conclude writes back what the run has changed in the module, calls the function end, and finishes the result.
 func (p *Project) Conclude(err error, end func(error) error) (*result.Result, error) {
 	p.settleWorkspace(err)
 	if p.Dir != nil {

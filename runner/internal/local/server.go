@@ -47,8 +47,8 @@ type Server struct {
 // localUser is the user name of a local run at its state server.
 const localUser = "captf-runner"
 
-// Serve starts the server. Every lock that is requested is noted in work. Close the server even
-// after an error.
+// Serve starts the server. The ID of every lock that is requested is noted in the working directory. Close the server
+// even after an error.
 func Serve(ctx context.Context, h Home, op naming.Op, work *workdir.Dir, con *console.Console) (*Server, error) {
 	s, secret := &Server{Home: h, stop: func() {}}, rand.Text()
 	con.Secrets.Add(secret)
@@ -104,7 +104,7 @@ func (s *Server) openStates(ctx context.Context, op naming.Op, log *slog.Logger)
 func (s *Server) checkWritable() error {
 	// The state's own folder exists only after its first write.
 	for _, folder := range []string{filepath.Dir(s.StateDir()), s.StateDir()} {
-		// The store removes such files if they are left behind.
+		// If this test file is left behind, the store removes it because of its name.
 		if err := workdir.CheckWritable(folder, ".tmp-*"); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return s.stateError(err)
 		}

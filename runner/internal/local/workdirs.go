@@ -20,8 +20,9 @@ type Workdirs struct {
 	all []*workdir.Dir // the directories that killed concurrent runs have left, followed by Own
 }
 
-// Claim claims the directory at path or, if another run has it, one next to it: this run then waits
-// for the state's lock like any other. Close the directories even after an error.
+// Claim claims the directory at path. If another run has that directory, it claims a temporary one next to it, and this
+// run then waits for the state's lock like any other. It also takes over the temporary directories of killed runs, and
+// writes their files back. Close the directories even after an error.
 func (w *Workdirs) Claim(ctx context.Context, claimer workdir.Claimer, path string) (err error) {
 	if w.Own, err = claimer.Claim(ctx, path); errors.Is(err, workdir.ErrInUse) {
 		w.Own, err = workdir.ClaimBeside(path)

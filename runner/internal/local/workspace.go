@@ -19,16 +19,16 @@ import (
 )
 
 // Workspace compares the Terraform workspace that a person has selected with the one that was selected at the last
-// apply. A local run ignores workspaces. So a person who selects another one expects another state, and would in fact
-// delete the resources of this one.
+// apply. A local run ignores workspaces, and always uses the same state. So a person who selects another workspace
+// expects another state, but an apply would delete the resources of the earlier workspace.
 type Workspace struct {
 	home     Home
 	selected string
 	applied  string // empty if it is not known
 }
 
-// Workspace reads the selected workspace and that of the last apply. variable is the value of TF_WORKSPACE, which takes
-// precedence over what `workspace select` has left in the module.
+// Workspace reads the selected workspace and that of the last apply. The argument variable is the value of
+// TF_WORKSPACE, which takes precedence over what `workspace select` has left in the module.
 func (h Home) Workspace(variable, module string) (Workspace, error) {
 	w := Workspace{home: h, selected: cmp.Or(variable, barestate.Selected(module), h.Env, home.Default)}
 	applied, err := os.ReadFile(w.file())
@@ -67,8 +67,8 @@ func (w Workspace) Record() error {
 // Forget removes the record of the workspace. Call it after a destroy, when the state has no resources left to protect.
 func (w Workspace) Forget() { _ = os.Remove(w.file()) }
 
-// GuardWorkspace keeps a local run from deleting what was applied for another workspace. Whoever
-// approves a plan has seen its deletes. The arguments are those of [Home.Workspace].
+// GuardWorkspace keeps a local run from deleting what was applied for another workspace. A run with an approved plan is
+// not guarded, because its reviewer has seen the deletes. The arguments are those of [Home.Workspace].
 func (p *Project) GuardWorkspace(variable, module string) (err error) {
 	p.workspace, err = p.Results.Home.Workspace(variable, module)
 	if err != nil {

@@ -44,7 +44,8 @@ func (a Approval) allowsDeletes() bool {
 
 var errOtherPlan = errors.New("the plan is not the approved one, so nothing was changed")
 
-// check returns an error if the plan may not be applied. covered is true if ExpectPlan approves it.
+// check returns an error if the plan is not the expected one, or has deletes that are guarded. The argument covered is
+// true if the hash in ExpectPlan approves the plan.
 func (a Approval) check(s plan.Summary, covered bool) *failure.Error {
 	if a.ExpectPlan != "" && !covered {
 		return &failure.Error{Kind: result.KindPlanChanged, Step: "plan", Err: errOtherPlan}

@@ -34,7 +34,8 @@ type verdict struct {
 	content planhash.Hash
 	// hash and p2 are the hashes that the run's result reports. For an approved plan, hash is the one that approved it.
 	hash, p2 string
-	// differences says why the plan is not the rest of the approved one, if that was begun.
+	// differences is set only if an earlier run has begun to apply the approved plan. It says why the present plan is
+	// not what that run has left to do.
 	differences []remainder.Difference
 }
 
@@ -80,7 +81,8 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 		v.hash = approved
 	case o.replacesOthers(): // a repeat of the same command would compute another hash
 		v.hash = ""
-	case o.Resumption.IsUsedUp(approved) && !o.OffersNextPlan: // nobody should be urged to approve it again
+	// the approval is used up, and a reported hash would urge a person to approve the plan again
+	case o.Resumption.IsUsedUp(approved) && !o.OffersNextPlan:
 		v.hash = ""
 	case o.PrefixP2:
 		v.hash = hash.AsP2()
@@ -129,7 +131,9 @@ func (o *Operation) currentHash(ctx context.Context, saved savedPlan, content pl
 	return o.Resumption.Unused(content), nil
 }
 
-// useApproval records that a plan is about to be applied, if a person has approved it.
+// useApproval records that an approved plan is about to be applied, or that its apply is resumed. For a resumed apply,
+// it also unlocks the Helm releases that the earlier run has left locked. It records nothing for a plan without an
+// approval, or for a newly approved plan without changes.
 func (o *Operation) useApproval(ctx context.Context, saved savedPlan, v verdict) error {
 	isApproved := v.coverage == wholePlan || o.Approval.Await > 0
 	switch {

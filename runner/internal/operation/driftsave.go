@@ -39,9 +39,11 @@ func (r *reading) plans(action string) bool {
 	return slices.ContainsFunc(r.Output.Planned, func(c runtime.Change) bool { return c.Action == action })
 }
 
-// outdated reports whether the stored state differs from what the plan's refresh has read. It also returns true if the
-// plan may have missed a difference, because it is encrypted or has not read everything. That suspicion alone is not
-// enough if the plan carries out a moved block, because a refresh would save the move without anybody's approval.
+// outdated reports whether the stored state differs from what the plan's refresh has read.
+//
+// It also returns true if the plan may have missed a difference, because the plan is encrypted or has not read
+// everything. The exception is a plan that carries out a moved block: only a known difference counts there, because a
+// refresh would save the move without anybody's approval.
 func (r *reading) outdated() bool {
 	mayHaveMissedSome := r.isOpaque || r.plans("read") || r.Output.Protected() != nil
 	return !r.isSame || (mayHaveMissedSome && !r.moves())
@@ -59,8 +61,8 @@ func (r *reading) whyNoSave(found *result.Drift, wantsOutputs bool) string {
 		return c.Action == plan.ForgetCreate || !(wantsOutputs || isLogical(c.Address))
 	}
 	switch {
-	// Credentials for the wrong account find no objects, or only some. After a save, the next apply would create them
-	// again.
+	// Credentials for the wrong account find no objects, or only some. If the check saved a state without the missing
+	// objects, the next apply would create them again.
 	case len(r.missing) > 0:
 		return "these objects were not found (if they should exist, check the login first): " + strings.Join(r.missing, ", ")
 	case !r.changesOutput() || r.Output.Protected() != nil || slices.ContainsFunc(found.Resources, isInTheWay):
@@ -100,7 +102,8 @@ func (o *Operation) whyUnsaved(ctx context.Context, r *reading, found *result.Dr
 	return "", err
 }
 
-// saveDrift runs the refresh that saves what a drift check has read, or notes in found that nothing was saved.
+// saveDrift runs the refresh that saves what a drift check has read. If the save is skipped or refused, it updates
+// SaveSkipped or SaveRefused in the check's result.
 func (o *Operation) saveDrift(ctx context.Context, refresh step.Command, r *reading, found *result.Drift) error {
 	why, err := o.whyUnsaved(ctx, r, found)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 )
 
 // Print writes the output of a dry run: the exact arguments of each step, and the variables that would be dropped from
-// the environment. A dry run is prepared in a temporary directory, so Print shows all paths as if they were in asked,
-// the working directory that the user has asked for.
+// the environment. The argument asked is the working directory that the user has asked for. A dry run is prepared in a
+// temporary directory, but Print shows all paths as if they were in the user's directory.
 func (c Config) Print(out io.Writer, state, asked, staleLock string) error {
 	w := &strings.Builder{}
 	rt := c.Steps.Runtime

@@ -21,6 +21,6 @@ func (o *Operation) lookAtState(ctx context.Context, planned *runtime.Output) (i
 		return counts.Import, err == nil && state.Objects() == 0
 	}
 	state, isRead := tfstate.Parse(before) // a plan that prevent_destroy has ended may have no file
-	// This state already includes the planned imports.
+	// The state in the saved plan already includes the planned imports.
 	return counts.Import, isRead && state.Objects() == counts.Import
 }

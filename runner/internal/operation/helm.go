@@ -66,7 +66,7 @@ func (o *Operation) reportCutOffUpgrades(ctx context.Context, out *runtime.Outpu
 	}
 }
 
-// checkHelmLocks says which locks a resumed apply must not release.
+// checkHelmLocks returns an objection for each locked Helm release of the plan that a resumed apply must not unlock.
 func (o *Operation) checkHelmLocks(ctx context.Context) (objections []remainder.Difference, err error) {
 	for i := range o.helmLocks {
 		u := &o.helmLocks[i]
@@ -131,7 +131,8 @@ func (o *Operation) helmFailure(u helm.Upgrade, err error) error {
 func (o *Operation) helmAdvice(ctx context.Context, locked []helm.Upgrade) (text string, causes []cause.Object) {
 	var texts []string
 	for _, u := range locked {
-		_ = o.readHelmRelease(ctx, &u) // without the Secrets, the advice has `helm history`
+		// if the release's Secrets cannot be read, the advice tells the user to run `helm history`
+		_ = o.readHelmRelease(ctx, &u)
 		texts = append(texts, advice.HelmLock(u.Cause()))
 		causes = append(causes, u.Cause())
 	}

@@ -42,9 +42,10 @@ func (o *Operation) mayBeOwnHelmLock(u helm.Upgrade) bool {
 // releaseOwnHelmLocks releases the Helm locks that this stack's own interrupted upgrades have left, for an apply
 // without an approval. Call it only after every other check has passed.
 //
-// If one of those locks has to stay, the run stops. Otherwise Helm's refusal would overwrite the record of the
-// interrupted update, which a repeat needs, for example after the runner has been given the missing rights. If nobody
-// can answer questions, the run goes on, and Helm refuses only that release.
+// If one of the locks has to stay, the run stops. If the run went on, Helm would refuse the upgrade, and that failure
+// would overwrite the record of the interrupted update. A repeat of the run needs that record, for example after the
+// runner has been given the missing rights. The run goes on all the same if nobody can answer questions, and Helm then
+// refuses only the locked release.
 func (o *Operation) releaseOwnHelmLocks(ctx context.Context) error {
 	err := o.unlockOnEvidence(ctx)
 	if failure.ReasonOf(err) == result.ReasonRecovery && !o.Waits.KeepAsking {

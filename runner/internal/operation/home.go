@@ -14,11 +14,14 @@ import (
 // checkHome blocks a plan with deletes or replacements if the root module refers to files below ~ that the runtime
 // cannot see, because it has another HOME. The plan may then destroy objects only because those files seem to be
 // missing.
+//
+// Objects that are tainted, deposed or named by -replace do not count, since their delete has another cause. Nothing is
+// blocked if --allow-deletes-hash allows the deletes.
 func (o *Operation) checkHome(ctx context.Context, saved savedPlan) *failure.Error {
 	if o.Approval.MissedPaths == "" || o.Approval.allowsDeletes() || !saved.summary.Destructive() {
 		return nil
 	}
-	state, _ := o.Recovery.Pull(ctx) // without it, no object passes as tainted
+	state, _ := o.Recovery.Pull(ctx) // if the pull fails, no object counts as tainted
 	hasOtherCause := func(rc *tfjson.ResourceChange) bool {
 		return rc == nil || rc.DeposedKey != "" || state.Tainted(rc.Address) || rc.ActionReason == tfjson.ActionReasonReplaceByRequest
 	}

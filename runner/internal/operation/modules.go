@@ -12,8 +12,10 @@ import (
 )
 
 // SettleModules does the checks and preparations that need the installed modules, so it runs after init. Among them is
-// the check that the root module fits the state. A destroy, a restore or an edit of the state skips that check: it
-// recreates nothing, and is how a user gets out of a mismatch.
+// the check that the root module fits the state.
+//
+// A destroy, the plan of a destroy, a restore, and every command of exec except import skip that check. They recreate
+// nothing, and are how a user gets out of a mismatch.
 func (o *Operation) SettleModules(context.Context) error {
 	if o.StartsProviders() && !o.Destroys() {
 		if o.Commit != "" {

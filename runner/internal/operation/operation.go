@@ -85,7 +85,9 @@ type Operation struct {
 	warned       bool                 // the run has warned of the size of the state
 }
 
-// Recover waits until the state lock is free, and then deals with what killed or stopped runs have left.
+// Recover waits until the state lock is free, and then deals with what killed or stopped runs have left. It does
+// nothing for a command of exec that only reads. For a restore, it only asks the [Custodian], and ends the approval of
+// any unfinished apply.
 func (o *Operation) Recover(ctx context.Context) error {
 	if o.OnlyReads() {
 		return nil
@@ -255,8 +257,9 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	return out, nil
 }
 
-// changesMade counts what an apply or a destroy did. The apply of a saved plan does not announce moves, forgets and
-// output changes, so those counts come from saved.
+// changesMade counts what an apply or a destroy did, or returns nil if the runtime has printed no totals. The apply of
+// a saved plan does not announce moves, forgets and output changes, so those counts come from the summary of the saved
+// plan.
 func changesMade(out *runtime.Output, saved plan.Summary) *result.Changes {
 	if out.Counts == nil {
 		return nil

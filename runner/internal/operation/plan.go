@@ -27,7 +27,8 @@ type Reviews interface {
 	Find(ctx context.Context, hash string) *review.Review
 }
 
-// review reads the saved plan and reports it. It returns an error unless the plan is approved.
+// review reads the saved plan and reports it. It returns an error if the plan needs an approval and has none, or if the
+// policy or a guard refuses the plan.
 func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Summary, error) {
 	saved, err := o.readPlan(ctx, planning)
 	if err != nil {
@@ -139,8 +140,9 @@ func (o *Operation) describe(shown *tfjson.Plan, doc result.Plan) review.Review 
 	return review.Review{Time: time.Now().UTC(), Hash: doc.Hash, KeyID: plan.KeyID(o.PlanKey), Summary: doc.Summary(), Commit: o.Commit, Changes: changes}
 }
 
-// diff returns the runtime's text for the saved plan. An apply that nobody is going to read plans with -json,
-// and renders the plan only once a guard has stopped it.
+// diff returns the runtime's text for the saved plan, or "" if it cannot be rendered. If nobody was expected to read
+// the plan, it was made with -json, and has no text yet. diff then runs show to render it, as when a guard has stopped
+// the apply.
 func (o *Operation) diff(ctx context.Context, out step.Outcome) string {
 	hasReader := o.PrintDiff || o.Reviews != nil
 	if !out.Readable && out.Exit.Code != 0 && hasReader {

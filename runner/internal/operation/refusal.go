@@ -93,8 +93,8 @@ func (o *Operation) approvedReview(ctx context.Context) *review.Review {
 	return o.Reviews.Find(ctx, o.Approval.ExpectPlan)
 }
 
-// whyVoid says why an approval does not hold for a plan. approved is nil if that plan is not stored,
-// and clock names a file that calls plantimestamp, if any does.
+// whyVoid says why an approval does not hold for the present plan. The argument approved is the review of the approved
+// plan, or nil if that is not stored. The argument clock names a file that calls plantimestamp, if any does.
 func whyVoid(approved *review.Review, now review.Review, clock string) string {
 	next := approveAnew
 	if clock != "" {

@@ -59,7 +59,7 @@ func (r Request) Destroys() bool { return r.PlanDestroy || r.Op == naming.Destro
 // OnlyReads reports whether the run is a command of exec that leaves the state as it is.
 func (r Request) OnlyReads() bool { return r.Op == naming.Exec && !r.Exec.Edits }
 
-// StartsProviders is false for a run that only works on the state.
+// StartsProviders is false for a run that only works on the state: a restore, or any command of exec except import.
 func (r Request) StartsProviders() bool {
 	return r.Op != naming.Restore && (r.Op != naming.Exec || r.Exec.Name == statecmd.Import)
 }

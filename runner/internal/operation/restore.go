@@ -71,11 +71,14 @@ func checkBackup(data []byte, resources int) error {
 	return nil
 }
 
-// makeRestorable runs before the init of a restore. It refuses a backup that is too large for the runtime.
+// makeRestorable runs before the init of a restore, and does nothing unless the state is kept in Secrets. It refuses a
+// backup that is too large for the runtime.
 //
-// If `state push` cannot do the restore, the runner writes the backup into the state's Secrets itself. Even a forced
-// push has to open the present state, which may be damaged, and no push reads an encrypted file. The runner also does
-// so if the present state cannot be backed up.
+// In three cases it writes the backup into the state's Secrets itself, and does not leave that to `state push`:
+//
+//   - The present state is damaged or too large. Even a forced push has to open the present state.
+//   - The backup is encrypted. No push reads an encrypted file.
+//   - The present state cannot be backed up.
 func (o *Operation) makeRestorable(ctx context.Context) error {
 	secrets, ok := o.Backend.(backend.Secrets)
 	if o.Op != naming.Restore || !ok {
@@ -111,7 +114,7 @@ func (o *Operation) makeRestorable(ctx context.Context) error {
 	if backedUp {
 		return nil
 	}
-	return o.Locks.Replace(ctx, secrets, compressed) // unlike a push, this keeps a copy
+	return o.Locks.Replace(ctx, secrets, compressed) // unlike a push, Replace keeps a copy of the present state
 }
 
 // checkRestored returns an error if the output of `state list` has no managed resources, although the backup had some.

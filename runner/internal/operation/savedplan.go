@@ -41,7 +41,8 @@ func (p savedPlan) result() result.Plan {
 	}
 }
 
-// readPlan reads the plan that a command has saved, gives its JSON to the policy, and keeps that if it is asked for.
+// readPlan reads the plan that a command has saved. If the plan has changes and there is a policy, it gives the plan's
+// JSON to the policy. Unless the policy refuses, it then stores the JSON in each place of [Request.PlanJSON].
 func (o *Operation) readPlan(ctx context.Context, planning step.Outcome) (p savedPlan, err error) {
 	file := planjson.Beside(o.Dir.Plan())
 	defer os.Remove(file) // the plan's JSON has every input, including secrets

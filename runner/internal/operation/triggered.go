@@ -8,7 +8,7 @@ import (
 	tfjson "github.com/hashicorp/terraform-json"
 )
 
-// seeTriggered tells the journal which replacements of a saved plan a trigger has asked for.
+// seeTriggered tells the recorder of the journal which replacements in a saved plan are caused by replace_triggered_by.
 func (o *Operation) seeTriggered(p *tfjson.Plan) {
 	for _, rc := range p.ResourceChanges {
 		if rc != nil && rc.ActionReason == tfjson.ActionReasonReplaceByTriggers {
@@ -17,9 +17,11 @@ func (o *Operation) seeTriggered(p *tfjson.Plan) {
 	}
 }
 
-// offersNoPlan reports whether err has refused a resumed apply without reporting the hash of a new plan, although the
-// launcher retries until it gets such a hash. There is no hash if the plan was made with other -replace addresses than
-// the run was given.
+// offersNoPlan reports whether the launcher would retry this run for ever. That is so if all of these hold:
+//
+//   - err says that the plan is not the rest of the approved plan which an earlier run has begun.
+//   - The launcher repeats the apply until a run reports the hash of a new plan ([Request.OffersNextPlan]).
+//   - This run reports no hash, because it has planned with other -replace addresses than it was given.
 func (o *Operation) offersNoPlan(err error) bool {
 	return errors.Is(err, errNotTheRest) && o.OffersNextPlan && o.replacesOthers()
 }

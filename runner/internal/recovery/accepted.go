@@ -39,7 +39,8 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 		if len(change.Replacing) > 0 {
 			in.replaced[a.address] = change.Replacing[0]
 		}
-		// A namespace that was imported for its name or its age may be somebody else's, so it proves nothing inside it.
+		// Only a proven object counts as made by the killed run, and so as evidence for the objects inside it. A
+		// namespace that was imported because of its name or its age may be somebody else's.
 		if a.inFlight() && !a.byName && !a.metadata.ByProvider {
 			a.made[a.address] = made.id
 		}
@@ -65,11 +66,11 @@ func (a *attempt) describe(change object.Change, status provider.Status) provenO
 	made.provisioning = a.entry.Provisioning || (a.cutOff() && change.Provisioned)
 	if made.provisioning || a.cutOff() {
 		defect := a.defect(change, status)
-		// If the new object of a create_before_destroy is not known to work, only a destroy imports it. It is tainted,
-		// because somebody may run an apply in place of that destroy, and the apply would then delete the old, working
-		// object.
+		// If the new object of a create_before_destroy is not known to work, only a destroy imports it, and gives it a
+		// taint. The taint matters if somebody runs an apply in place of that destroy. Without the taint, that apply
+		// would take the new object as finished, and delete the old, working object.
 		made.tainted = defect != "" || a.endangersPredecessor(change, status)
-		// After has the arguments that will enter the state
+		// change.After has the arguments that will enter the state.
 		made.undeletable = undeletable(a.kind(), defect, change.After)
 	}
 	if a.cutOff() {
@@ -93,7 +94,8 @@ func (in acceptedImports) recordIDs(j *journal.Journal) {
 					// loss of a secret.
 					f.entry = e
 					run.Entries[i] = f.encode()
-					// If the push fails, DestroyOnly would tell the next run that the object has been destroyed.
+					// If DestroyOnly stayed set and the push failed, the next run would conclude that the object has
+					// been destroyed.
 					run.Entries[i].DestroyOnly = false
 				}
 			}

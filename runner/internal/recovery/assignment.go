@@ -75,7 +75,7 @@ func (w *worklist) needsPreview() bool {
 
 // preview stores the planned arguments of each interrupted create for which this plan had no import. A plan with an
 // import is of no use here: it copies every argument in ignore_changes from the imported object, so any guess would
-// seem to fit. failed is the result of [worklist.judge].
+// seem to fit. The argument failed has the resources whose import has failed, as [worklist.judge] returns them.
 func (w *worklist) preview(p importPlan, offers []*attempt, failed map[string]bool) {
 	previewable := w.previewable()
 	for _, a := range w.attempts {

@@ -9,8 +9,11 @@ import (
 )
 
 // findParent looks in the state for the object to which a planned object is attached, such as the instance of a group
-// membership (see [provider.ParentOf]). The parent proves the attachment if the killed run has made the parent. Under
-// CAPTF any parent in the state does, because only a machine's own module attaches that machine to anything.
+// membership (see [provider.ParentOf]).
+//
+// If the killed run has made that parent, the attached object counts as the killed run's too. In a run that the
+// controller CAPTF has started, any parent in the state is enough, because only a machine's own module attaches that
+// machine to anything.
 func (r *Recovery) findParent(a *attempt, stored []object.Stored) {
 	kind, id := provider.ParentOf(a.kind(), a.planned.After)
 	for _, s := range stored {

@@ -33,10 +33,10 @@ type attempt struct {
 	neverEnded bool // the create is known not to have succeeded while its run lived
 
 	mayAdoptByName bool // [Recovery.AdoptByName]
-	byName         bool // the last offer was judged by --adopt-by-name, in this run or an earlier one
+	byName         bool // the last offer was judged by the rules of --adopt-by-name, in this run or an earlier one
 	mayUseAge      bool // the run may import a Kubernetes object for its age (byage.go)
-	// The last offer has passed because of CAPTF's tags or because of its age. An identical object from another run
-	// would pass too.
+	// mayBeTwin is true if the last offer has passed the checks only because of CAPTF's tags or its age. An identical
+	// object from another run would pass too.
 	mayBeTwin bool
 	hasRivals bool // the search has found several objects, counting those that lack some planned values
 
@@ -69,7 +69,7 @@ func (a *attempt) kind() string { return address.Type(a.address) }
 // earliest returns the earliest time at which the create can have begun.
 func (a *attempt) earliest() time.Time { return cmp.Or(a.entry.Began, a.started) }
 
-// makeOffer lets the next plan import a candidate. from is the receipt that names it, or nil.
+// makeOffer lets the next plan import a candidate. The argument from is the receipt that names the candidate, or nil.
 func (a *attempt) makeOffer(c search.Candidate, from *receipt) {
 	a.offer, a.shown, a.metadata = c, object.Change{}, search.Candidate{}
 	a.receipt = from
@@ -197,9 +197,10 @@ func (a *attempt) guess() string {
 	return a.offer.ImportID
 }
 
-// refuse records why an object that exists was not imported, and asks a person about it. There is one exception: if the
-// create had ended, nobody has named its object with --import, and the search has not run yet, the attempt goes on to
-// the search.
+// refuse records why an object that exists was not imported, and asks a person about it.
+//
+// The object of a create that had ended gets one more chance: if the search has not run yet, the attempt goes on to the
+// search. That does not apply to an object that a person has named with --import.
 func (a *attempt) refuse(why string) {
 	a.refusal = why
 	switch {
@@ -256,14 +257,14 @@ func (a *attempt) conclude(v verdict) {
 	case a.inFlight() && v.foreign:
 		a.end(unknown)
 	case a.searched() && !a.inFlight() && (v.missing || v.foreign):
-		a.end(unknown) // keep the reason why the import by its own ID failed, which is more useful
+		a.end(unknown) // this keeps the reason why the import by the journal's ID failed, which is more useful
 	default:
 		a.refuse(v.why)
 	}
 }
 
-// check decides whether an object that a plan has imported may enter the state. p is what the receipts say about the
-// object, and stored has the state's objects of the same type.
+// check decides whether an object that a plan has imported may enter the state. The argument p is what the receipts say
+// about the object, and the argument stored has the state's objects of the same type.
 func (a *attempt) check(change object.Change, p proof, stored []object.Stored) verdict {
 	o := change.Before
 	if p.later {

@@ -9,10 +9,13 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
 )
 
-// The API server records when an object was made, and which programs have written it. For a typed Kubernetes object with
-// a fixed name, those two facts can stand in for a receipt: a Terraform provider has made it with the planned values,
-// while the killed run's create was running. Another Terraform run may have made an identical object in those seconds.
-// So such an object is never replaced ([attempt.whyReplaced]), and such a namespace does not count as a new one.
+// The API server records when an object was made, and which programs have written it. For a typed Kubernetes object
+// with a fixed name, those two facts can stand in for a receipt. They have to show that a Terraform provider has made
+// the object, with the planned values, while the killed run's create was running.
+//
+// Another Terraform run may have made an identical object in those seconds. So an object that is proven only in this
+// way is never replaced ([attempt.whyReplaced]). If it is a namespace, it is no evidence that the killed run has made
+// the objects inside it.
 
 // lacksMetadata reports whether a plan has imported a Kubernetes object by its fixed name, and neither a receipt nor a
 // new namespace proves that the killed run has made it.

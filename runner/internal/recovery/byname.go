@@ -14,8 +14,9 @@ import (
 // object may still be an old one that is in use. So the recovery never lets an apply replace it, and never treats it as
 // a new parent of other objects.
 
-// restsOnName reports whether --adopt-by-name decides on an object: its create has not failed, and no new parent proves
-// it. The flag does not apply to Helm releases, which have rules of their own.
+// restsOnName reports whether --adopt-by-name decides on an object. That is so if the flag applies to the attempt, the
+// create has not failed, and the object is not inside a parent that the killed run has made. The flag does not apply to
+// Helm releases, which have rules of their own.
 func (a *attempt) restsOnName(o object.Attributes) bool {
 	return a.mayAdoptByName && !a.entry.Failed && a.kind() != provider.HelmType && len(a.inside(o)) == 0
 }
@@ -40,8 +41,8 @@ func (a *attempt) whyNotByName(imported object.Change) string {
 }
 
 // whyReplaced says why an apply would replace an imported object that may be in use, or returns "". An object may be in
-// use if it was imported because of its name, its tags or its age, or if somebody may have finished it by hand. forced
-// has the addresses of --replace.
+// use if it was imported because of its name, its tags or its age, or if somebody may have finished it by hand. The
+// argument forced has the addresses of --replace.
 func (a *attempt) whyReplaced(imported object.Change, status provider.Status, forced []string) string {
 	if !a.byName && !a.mayBeTwin && !a.mayBeFinishedByHand(imported.Before) {
 		return ""

@@ -32,9 +32,9 @@ func (w *worklist) askAboutUnsearched() {
 	}
 }
 
-// lastOutcome returns the final outcome of an attempt, which is never sought or offered. accepted is a receipt that
-// probably belongs to the attempt, or nil. A receipt shows that the cloud has made an object, so it leads to a question
-// even if the search has found none.
+// lastOutcome returns the final outcome of an attempt, whose kind is never [sought] or [offered]. The argument accepted
+// is a receipt that probably belongs to the attempt, or nil. A receipt shows that the cloud has made an object, so it
+// leads to a question even if the search has found no object.
 func (w *worklist) lastOutcome(a *attempt, accepted *receipt) outcome {
 	ambiguity, choices := w.ambiguity(a)
 	switch {
@@ -74,7 +74,8 @@ func (w *worklist) whyNotImported(a *attempt, accepted *receipt) string {
 }
 
 // withoutReplaced takes the state from before the imports, and removes each deleted object whose replacement has been
-// imported since. The replacement may have the same ID, and [triage] would then think that it had been saved all along.
+// imported since. The replacement may have the same ID as the deleted object. If that ID stayed in the state, [triage]
+// would think that the replacement had been saved all along.
 func (w *worklist) withoutReplaced(state tfstate.File) tfstate.File {
 	state.Instances = maps.Clone(state.Instances)
 	for _, a := range w.attempts {

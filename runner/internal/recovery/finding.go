@@ -139,7 +139,8 @@ func (f finding) encode() journal.Entry {
 	return e
 }
 
-// staysInJournal reports whether the next run needs the entry. changes is true if this run goes on to change resources.
+// staysInJournal reports whether the next run needs the finding's entry. The argument changes is true if this run goes
+// on to change resources.
 func (f finding) staysInJournal(changes bool) bool {
 	return f.fate() == result.FateUnknown || f.destroyOnly() || f.awaitsTaint() || f.awaitsSuccess() ||
 		(!changes && !f.is(imported) && !f.outcome.askedOnce)
@@ -149,8 +150,10 @@ func (f finding) staysInJournal(changes bool) bool {
 // does, and nobody has asked for its import.
 func canBeRemade(e journal.Entry) bool { return e.StateOnly() && e.ImportID == "" }
 
-// mayBeKept reports whether an object that SIGTERM has left tainted could lose its taint. That needs a proof that the
-// run has made the object, and the object must have no unfinished provisioners.
+// mayBeKept reports whether an object that SIGTERM has left tainted could lose its taint. The object must have no
+// unfinished provisioners, and the state must have the lineage of the stopped run. There also has to be a way to prove
+// that the run has made the object: a receipt from its provider, or a type whose stopped create is reported as a
+// success.
 func mayBeKept(run journal.Run, e journal.Entry, state tfstate.File) bool {
 	kind := address.Type(e.Address)
 	hasReceipts := slices.ContainsFunc(run.Receipts, func(r journal.Receipt) bool { return r.Provider == provider.Of(kind).Name() })

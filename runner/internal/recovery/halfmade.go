@@ -30,8 +30,8 @@ func (f finding) defect(change object.Change, status provider.Status) string {
 	return ""
 }
 
-// undeletable says why an object with this defect cannot be replaced, as with deletion_protection. stored has the
-// object's arguments in the state. It returns "" if there is no defect or no protection. The text goes into
+// undeletable says why an object with this defect cannot be replaced, as with deletion_protection. The argument stored
+// has the object's attributes in the state. It returns "" if there is no defect or no protection. The text goes into
 // [journal.Entry.Undeletable].
 func undeletable(kind, defect string, stored object.Attributes) string {
 	protection := provider.Protection(kind, stored)
@@ -45,9 +45,12 @@ func askAboutUndeletable(at string, made provenObject) outcome {
 	return question(halfMade, made.undeletable+": finish it by hand, and run "+failure.UntaintCommand(at)).about(made)
 }
 
-// endangersPredecessor is for an interrupted create_before_destroy. It reports whether the next apply would delete the
-// old object although nothing shows that the new one works. A new object with a defect is no such danger, because it
-// gets a taint, and the apply replaces it before it deletes the old one.
+// endangersPredecessor is for an interrupted create_before_destroy. It reports whether keeping the new object would let
+// the next apply delete the old object, although nothing shows that the new one works.
+//
+// A person who names the new object with --import vouches for it, unless its status says that it has failed. A new
+// object with a defect is no danger either, because it gets a taint, and the apply replaces it before it deletes the
+// old one.
 func (f finding) endangersPredecessor(change object.Change, status provider.Status) bool {
 	works := status.Phase == provider.Ready || provider.HasNoWait(change.Type, change.After)
 	isVouchedFor := f.entry.ImportID != "" && status.Phase != provider.Failed

@@ -87,7 +87,8 @@ func (r *Recovery) importPassed(ctx context.Context, state tfstate.File, offers 
 }
 
 // pushImports saves the accepted imports. It takes their state from the saved plan, so that no provider has to start
-// again. moves is true if the plan also carries out a moved block.
+// again. If the plan is encrypted, it runs the import command for each object instead. That is not possible if the plan
+// also carries out a moved block, which the argument moves says, and the imports are then refused.
 func (r *Recovery) pushImports(ctx context.Context, state tfstate.File, in acceptedImports, moves bool, run step.RunFunc) error {
 	for _, at := range slices.Sorted(maps.Keys(in.replaced)) {
 		r.Steps.Console.Warn("an apply replaces this recovered resource, because the import could not read an argument or its value was made again",

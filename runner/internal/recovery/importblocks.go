@@ -9,8 +9,9 @@ import (
 	"github.com/captf/captf-runner/internal/state/address"
 )
 
-// importFiles returns the configuration files that make a plan import the offers, by file name. declared has the local
-// names in the root module's required_providers, and installed has the sources of all installed providers.
+// importFiles returns the configuration files that make a plan import the offers, by file name. The argument declared
+// has the local names in the root module's required_providers, and the argument installed has the sources of all
+// installed providers.
 func importFiles(offers []*attempt, declared, installed []string) map[string][]byte {
 	type block struct {
 		To       string          `json:"to"`

@@ -68,7 +68,8 @@ func (p importPlan) lookAt(addresses map[string]bool) wait.Look {
 }
 
 // saidMissing returns the addresses of the failed imports for which the provider has said that the object does not
-// exist. If an error's text fits several failed imports, it counts only if there are as many such errors as imports.
+// exist. If an error's text fits several failed imports, it counts only if there are at least as many errors that fit
+// as there are imports.
 func (p importPlan) saidMissing(offers []*attempt) map[string]bool {
 	failed := slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return p.changes[a.address].Imports })
 	fitting := map[string]int{} // how many errors fit each address

@@ -39,8 +39,8 @@ func namedImports(j journal.Journal) map[namedImport]bool {
 }
 
 // updateUnlessAnswered changes the journal, unless a person has answered with --import during this run. In that case it
-// fails, and leaves the journal to the next run. Otherwise this run would drop the answer, and import or create another
-// object.
+// fails, and leaves the journal to the next run. If this run went on, it would drop the answer, and import or create
+// another object.
 func (r *Recovery) updateUnlessAnswered(ctx context.Context, change func(*journal.Journal)) error {
 	var late string
 	err := r.update(ctx, func(j *journal.Journal) {

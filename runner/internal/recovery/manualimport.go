@@ -32,7 +32,7 @@ func (r *Recovery) Imported(ctx context.Context, address string, run step.RunFun
 }
 
 // answered removes the finding of the newest interrupted create at the address, because the person has imported its
-// object. The findings of earlier creates stay, since each may have made another object.
+// object. The findings of earlier creates stay, since each of those creates may have made another object.
 func answered(found []finding, address string) []finding {
 	for i, f := range slices.Backward(found) {
 		if f.address == address && f.fate() == result.FateUnknown && f.entry.ID == "" {

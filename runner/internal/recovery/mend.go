@@ -27,7 +27,7 @@ var ignoreChanges = lazyregexp.New(`\bignore_changes\b`)
 // whole recovery, unless a later round needs a create which that plan has not shown.
 func (r *Recovery) learnOrigins(ctx context.Context, finder *search.Search, state tfstate.File, offers []*attempt, p importPlan, run step.RunFunc) error {
 	w := &r.worklist
-	// Compare only once: after the first push, the state has the values that the data sources return now.
+	// Compare the data sources only once: after the first push, the state has the values that they return now.
 	if w.sameData == nil && p.changes != nil {
 		// An encrypted plan cannot be read, and then no data source counts as unchanged.
 		_, refreshed, _ := runtime.PlannedStates(r.Dir.Plan())

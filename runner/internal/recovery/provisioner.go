@@ -29,8 +29,8 @@ func askIfFinished(at string) outcome {
 		"to replace it and run that again, run "+failure.TaintCommand(at))
 }
 
-// judge decides whether the object is tainted, or a person is asked. stored has its arguments in the state. isUntouched
-// is true if nobody can have written the state since the object's run died.
+// judge decides whether the object gets a taint, or a person is asked. The argument stored has the object's attributes
+// in the state. isUntouched is true if nobody can have written the state since the object's run died.
 func (u *unprovisioned) judge(stored object.Attributes, isUntouched, isTainted bool) outcome {
 	if !isUntouched && !isTainted {
 		return askIfFinished(u.address)
@@ -55,8 +55,8 @@ func (r *Recovery) taintUnprovisioned(ctx context.Context, state tfstate.File) (
 		stored[o.Address] = o.Attributes
 	}
 	for _, u := range all {
-		// Only the run that releases the lock taints without asking. After that, a person may have finished the machine
-		// by hand, which does not change the state.
+		// Only the run that releases the dead run's lock taints without asking. Once that lock is free, a person may
+		// have finished the machine by hand, which does not change the state.
 		isUntouched := u.trust == trusted && u.lock == r.Locks.ReleasedStale()
 		next := u.judge(stored[u.address], isUntouched, state.Tainted(u.address))
 		next.askedOnce = !r.Waits.KeepAsking && !next.object.tainted

@@ -34,7 +34,7 @@ func (r *Recovery) blocked(j journal.Journal, stuck []finding) error {
 	summary := summaryOf(stuck)
 	f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("%s; answer with `%s`, as shown above and in the result", summary, r.Command()))
 	var notes []string
-	var unknown []finding // --on-unknown has stopped the run for these, which all have the same answers
+	var unknown []finding // the findings for which --on-unknown has stopped the run; they all have the same answers
 	var named []string
 	for _, s := range stuck {
 		named = append(named, s.address)

@@ -69,7 +69,8 @@ func (a *attempt) difference() string {
 	return ""
 }
 
-// obstacle says why a person has to check a candidate on its own even if it has the planned values, or returns "".
+// obstacle says why a person has to check a candidate individually, and cannot accept it in a list with others, even if
+// it has the planned values. It returns "" if there is no reason.
 func (w *worklist) obstacle(a *attempt) string {
 	if i := slices.IndexFunc(w.attempts, a.sharesOffer); i >= 0 {
 		return "its ID also fits " + w.attempts[i].address

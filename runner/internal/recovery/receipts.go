@@ -146,7 +146,7 @@ type proof struct {
 	doubt string // why a receipt proves nothing although it names the object
 	later bool   // a further plan may show which resource the object belongs to
 
-	ambiguous *receipt // set if no plan can show that
+	ambiguous *receipt // the receipt that names the object, if no plan can show which resource it belongs to
 }
 
 // prove decides whether receipts prove the object that a plan has imported for a create in flight. It asks first
@@ -174,8 +174,8 @@ func (w *worklist) prove(a *attempt, p importPlan, groups []*group) proof {
 	return w.checkAssignment(a, r, groups[own])
 }
 
-// proveMade decides whether the dead run has made an imported object. receipts is the number of receipts that name the
-// object, including r.
+// proveMade decides whether the dead run has made an imported object. The argument receipts is the number of receipts
+// that name the object, including r.
 func (w *worklist) proveMade(a *attempt, r *receipt, receipts int, p importPlan) proof {
 	if r.Singles(p.changes[a.address].Before) {
 		return proof{holds: true}
@@ -250,12 +250,14 @@ func (w *worklist) unmatchedReceipts() map[*attempt]*receipt {
 	return all
 }
 
-// withoutSpent returns the run without the receipts whose objects the state has. If such a receipt stayed in the
-// journal and its object were deleted, it could later prove a foreign object of the same name.
+// withoutSpent returns the run without its spent receipts, which are those whose objects the state has. If a spent
+// receipt stayed in the journal and its object were deleted, it could later prove a foreign object of the same name.
 //
-// Those receipts stay in two cases. A create that SIGTERM has stopped needs its receipt again while it is undecided.
-// And receipts without a name are matched only by their number, so all receipts of a type stay while one without a name
-// is unmatched.
+// Spent receipts stay in two cases:
+//
+//   - A create of the run that SIGTERM has stopped is still undecided, and needs its receipt again. All receipts stay.
+//   - A receipt without a name is not spent yet. Receipts without a name are matched only by their number, so all
+//     receipts of that type stay.
 func (w *worklist) withoutSpent(run journal.Run) journal.Run {
 	stillNeeded := slices.ContainsFunc(w.stopped, func(s *stoppedCreate) bool { return s.run == run.ID && s.stopsRun(false) })
 	if w.made[run.ID] == nil || len(run.Receipts) == 0 || stillNeeded {

@@ -141,8 +141,8 @@ func (r *Recovery) Command(flags ...string) string {
 }
 
 // Recover has to be called before the first command that relies on the state. It pushes the states that earlier runs
-// could not save. If changes is true, because the operation changes resources, it also imports the objects that the
-// state lacks. It returns an error if the operation cannot safely run now.
+// could not save. If the argument changes is true, it also imports the objects that the state lacks. That argument is
+// for an apply, a destroy and the operation recover. Recover returns an error if the operation cannot safely run now.
 func (r *Recovery) Recover(ctx context.Context, changes bool, run step.RunFunc) error {
 	err := r.recoverJournal(ctx, changes, run)
 	if err != nil {
@@ -244,9 +244,9 @@ func (r *Recovery) Unknown() (entries []journal.Entry) {
 	return entries
 }
 
-// Converged is called once an apply or a destroy has succeeded. It ends the search for the objects that are still
-// unknown. Until then each run searches again, because whatever made the last run fail may have made its search fail
-// too.
+// Converged is called once an apply or a destroy has succeeded. Unless the run had targets, it ends the search for the
+// objects that are still unknown. Until then each run searches again, because whatever made the last run fail may have
+// made its search fail too.
 func (r *Recovery) Converged(ctx context.Context) {
 	if len(r.Steps.Args.Targets) > 0 {
 		return
@@ -285,9 +285,9 @@ func (r *Recovery) Restored(ctx context.Context, run step.RunFunc) error {
 	return r.settle(ctx, findings, true)
 }
 
-// readAtRest returns the journal once all its runs have ended, and marks them as dead. For that it waits until the lock
-// is free: a runtime creates objects only while it holds the lock, so a run that was in the journal before then creates
-// nothing more.
+// readAtRest returns the journal. If a recovery is pending, it first waits until the lock is free, and marks the
+// journal's runs as dead. A runtime creates objects only while it holds the lock, so a run that was in the journal
+// before the lock was free creates nothing more.
 func (r *Recovery) readAtRest(ctx context.Context, run step.RunFunc) (journal.Journal, error) {
 	r.dead = map[string]bool{}
 	mayBeAlive := func(run journal.Run) bool { return !r.dead[run.ID] }
@@ -379,8 +379,8 @@ func (r *Recovery) NoteChanges(out step.Outcome) {
 
 // RestoreInputs is called at the end of a run, with the run's error. Before a run applies, it erases the digests of the
 // dead runs' inputs, because what it creates can change the values that a later plan shows. If the run then fails
-// without having begun a change, as with an expired login, the digests are still true, and this puts them back. Without
-// them the next run would claim that the root module has changed.
+// without having begun a change, as with an expired login, the digests are still true, and RestoreInputs puts them
+// back. Without the digests, the next run would claim that the root module has changed.
 func (r *Recovery) RestoreInputs(ctx context.Context, err error) {
 	if err == nil || len(r.erased) == 0 {
 		return

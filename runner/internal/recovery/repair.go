@@ -10,8 +10,10 @@ import (
 )
 
 // RepairState handles a state in several Secrets of which a dead run has written only some. It replaces that state with
-// the copy that the run took before it started. The objects that the run has created since are in the journal. If there
-// is no such copy, RepairState returns the error damage.
+// the copy that the dead run took before it started. The objects that the run has created since are in the journal.
+//
+// The argument damage is the error that has shown the state to be damaged. RepairState returns it if there is no usable
+// copy.
 func (r *Recovery) RepairState(ctx context.Context, damage error) error {
 	secrets, ok := r.Backend.(backend.Secrets)
 	j, err := r.read(ctx)
@@ -43,8 +45,8 @@ func (r *Recovery) RepairState(ctx context.Context, damage error) error {
 	return nil
 }
 
-// withStateCopy calls write, which pushes a state. It first takes a copy of the state, so that the next run can repair
-// it if this run is killed between two of its Secrets.
+// withStateCopy calls the function write, which pushes a state. If the state may be split over several Secrets, it
+// first takes a copy, so that the next run can repair the state if this run is killed between two of them.
 func (r *Recovery) withStateCopy(ctx context.Context, write func() error) error {
 	if secrets, ok := r.Backend.(backend.Secrets); ok && r.Steps.CanChunk(ctx) {
 		copying, cancel := r.Steps.Stop.Context(ctx)

@@ -20,17 +20,18 @@ import (
 // decides when it must not, and what the result of a repeated create shows about the first one.
 
 // stopsForSought reports whether a finding stops the run because of [Recovery.StopOnSought]. An entry that no run
-// searches for any more only causes a warning, or it would block a machine that has long been in service. An apply is
-// not stopped for a type that can safely be created again. A destroy is, because it would leave the object behind.
+// searches for any more only causes a warning, because it would otherwise block a machine that has long been in
+// service. A type that can safely be created again does not stop an apply. It does stop a destroy, which would leave
+// the object behind.
 func (r *Recovery) stopsForSought(f finding) bool {
 	isRepeated := !r.Destroys && provider.CanBeRepeated(address.Type(f.address))
 	return r.StopOnSought && f.wasSeenCutOff() && f.inSearch() && !isRepeated
 }
 
-// judgeMissing handles the machines and attachments whose import ID was composed from the planned values, and has no
-// object. The object counts as absent only if the killed run had planned the same ID. Otherwise the object may exist
-// under another ID, and a repeated create could make a second machine in another zone. released is the ID of the dead
-// run's lock, if this run has released that lock.
+// judgeMissing handles the machines and attachments whose import ID was composed from the planned values, and whose
+// import has found no object. The object counts as absent only if the killed run had planned the same ID. Otherwise the
+// object may exist under another ID, and a repeated create could make a second machine in another zone. The argument
+// released is the ID of the dead run's lock, if this run has released that lock.
 func (w *worklist) judgeMissing(released string) {
 	isData := func(at string) bool { return address.Type(at) == "data" }
 	for _, a := range w.attempts {

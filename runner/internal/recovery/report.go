@@ -19,8 +19,9 @@ import (
 // byUrgency orders the resources of a result, because one that is too large drops the last ones.
 var byUrgency = []result.Fate{result.FatePending, result.FateUnknown, result.FateRemade, result.FateNotBegun, result.FateFound, result.FateImported}
 
-// reportResult puts the findings into the run's result, and returns their names by fate. changes is true if the run
-// goes on to change resources. If it does not, a logical resource that has to be created again is reported as pending.
+// reportResult puts the findings into the run's result, and returns their names by fate. The argument changes is true
+// if the run goes on to change resources. If the run does not, a logical resource that has to be created again is
+// reported as pending.
 func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][]string {
 	doc := r.done
 	names := map[result.Fate][]string{}

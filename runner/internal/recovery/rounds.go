@@ -68,7 +68,8 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 		finder.Types[a.kind()] = true
 		a.parents = w.graph.Dependencies(a.address)
 		// If the apply makes a dependency again, it may replace this object too, and no plan shows that yet. An object
-		// with only weak evidence must not be replaced, so weak evidence does not count here.
+		// that is proven only by its name, its tags or its age must not be replaced. So these three proofs are allowed
+		// only if no dependency is made again.
 		if !w.dependsOn(a.address, w.remade) {
 			a.mayAdoptByName, a.isOwnObject, a.mayUseAge = r.AdoptByName, r.IsOwnObject, !r.Destroys
 		}
@@ -134,7 +135,7 @@ func (r *Recovery) search(ctx context.Context, finder *search.Search, p importPl
 	asked := slices.DeleteFunc(w.toSearch(), func(a *attempt) bool {
 		blockedByFailure := failed[address.WithoutKeys(a.address)] || w.dependsOn(a.address, failed)
 		planNotSaved := p.changes == nil && len(failed) > 0
-		return blockedByFailure || planNotSaved // these have to wait for the next plan
+		return blockedByFailure || planNotSaved // the search for these attempts has to wait for the next plan
 	})
 	var creates []search.Create
 	for _, a := range asked {

@@ -33,8 +33,9 @@ func (a *attempt) mayBeFinishedByHand(imported object.Attributes) bool {
 		!provider.CutOff(a.kind(), imported)
 }
 
-// judgeKept warns of the objects of [attempt.keepsStoredObject], because their creates may not have ended. If the kill
-// came in a provisioner, it asks instead, as for any other object that the state has with an interrupted provisioner.
+// judgeKept warns of each object that stays in the state by the rule of [attempt.keepsStoredObject], because its create
+// may not have ended. If the kill came in a provisioner, it asks instead, as for any other object that the state has
+// with an interrupted provisioner. It skips a tainted object, and does nothing for a destroy.
 func (r *Recovery) judgeKept(state tfstate.File) {
 	for _, a := range r.worklist.attempts {
 		switch {

@@ -15,6 +15,9 @@ import (
 // withholdSecretless keeps an object out of the state if the root module uses a secret of it that only the answer to
 // its create had, such as the secret of an access key. After an import that attribute is null, and an apply would pass
 // the null on. Tainting the object does not help, because the secret may be in use already.
+//
+// The object is imported all the same if a person has accepted the loss. A destroy imports it too, unless only its name
+// fits.
 func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, imports importPlan, run step.RunFunc) error {
 	suspects := slices.DeleteFunc(slices.Clone(passed), func(a *attempt) bool { return !r.mayLoseSecret(imports.changes[a.address]) })
 	if len(suspects) == 0 {
@@ -82,9 +85,9 @@ func (r *Recovery) mayLoseSecret(change object.Change) bool {
 	})
 }
 
-// lostSecret returns a sensitive attribute that the root module refers to and that an import has left empty, or "".
-// creates is the plan without imports, which shows the references. If that plan has failed, each empty sensitive
-// attribute counts as lost.
+// lostSecret returns a sensitive attribute that the root module refers to and that an import has left empty, or "". The
+// argument creates is the plan without imports, which shows the references. If that plan has failed, an empty sensitive
+// attribute counts as lost even without a reference.
 func lostSecret(change object.Change, creates importPlan) string {
 	create, shown := creates.changes[change.Address]
 	lost := change.EmptySecrets()

@@ -63,8 +63,8 @@ func (r *Recovery) awaitReady(ctx context.Context, addresses map[string]bool, p 
 	return p, err
 }
 
-// awaitCreates waits for the Kubernetes workloads among the interrupted creates. began has the start of each create, by
-// address. If it had to wait, it returns a new plan, which shows the workloads as they are now.
+// awaitCreates waits for the Kubernetes workloads among the interrupted creates. The argument began has the start of
+// each create, by address. If it had to wait, it returns a new plan, which shows the workloads as they are now.
 func (r *Recovery) awaitCreates(ctx context.Context, began map[string]time.Time, p importPlan, again func() (importPlan, error)) (importPlan, error) {
 	waited, err := r.Waits.AwaitCreates(ctx, began, p.changes)
 	if err != nil || !waited {
@@ -84,8 +84,11 @@ func (r *Recovery) awaitUnreadable(ctx context.Context, offers []*attempt, p imp
 
 // awaitImports waits until the cloud has finished the objects that have passed the checks, and returns the last plan.
 // If that plan no longer has an object, its import is withdrawn: a cloud may delete the object of a create that fails.
-// An object that an apply would replace although it may be in use, or that would endanger its predecessor, gets a
-// question.
+//
+// A person is asked about an object in two cases:
+//
+//   - An apply would replace it, although it may be in use.
+//   - It is the new object of a create_before_destroy, and nothing shows that it works. A destroy does not ask this.
 func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first importPlan, run step.RunFunc) (importPlan, error) {
 	again := func() (importPlan, error) {
 		p, err := r.planImports(ctx, passed, run)

@@ -105,8 +105,9 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 	proven := addresses(stopped, func(s *stoppedCreate) bool { return s.isProven(p) })
 	began := map[string]time.Time{}
 	for _, s := range stopped {
-		// A changed spec may be the fix for a stuck workload, so do not wait for it. Require other inputs too: the plan
-		// of a replacement also shows a value as changed that the server only spells differently.
+		// A changed spec may be the fix for a stuck workload, so do not wait for that workload. The spec counts as
+		// changed only if the root module or its variables have changed too, because the plan of a replacement also
+		// shows a value as changed that the server only spells differently.
 		isCorrected := !s.sameInputs && p.changes[s.address].Alters("spec")
 		if proven[s.address] && !isCorrected {
 			began[s.address] = s.entry.Began

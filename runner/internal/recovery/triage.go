@@ -98,8 +98,8 @@ func abandoned(found []finding) []finding {
 	return found
 }
 
-// settled returns what the journal keeps of a dead run after a recovery. changes is true if this run goes on to change
-// resources. The result lacks [journal.Run.SavesEach], because other runs write the state from now on.
+// settled returns what the journal keeps of a dead run after a recovery. The argument changes is true if this run goes
+// on to change resources. The result lacks [journal.Run.SavesEach], because other runs write the state from now on.
 func settled(run journal.Run, found []finding, changes bool) journal.Run {
 	left := journal.Run{
 		ID: run.ID, Started: run.Started, LastWrite: run.LastWrite, Lineage: run.Lineage, Lock: run.Lock,

@@ -20,9 +20,9 @@ type triggered struct {
 	run   journal.Run
 	entry journal.Entry
 	stays bool // the journal keeps the replacement for the next run
-	// createsFirst is true if the state marks the object as create_before_destroy. A runtime deletes an object without
-	// that mark before it changes the trigger. So no plan can forget its replacement, and an object with the old ID may
-	// already be the new one.
+	// createsFirst is true if the state marks the object as create_before_destroy. Without that mark, a runtime deletes
+	// the object before it changes the trigger. No plan can then forget the replacement, and an object with the old ID
+	// may already be the new one.
 	createsFirst bool
 }
 
@@ -53,8 +53,9 @@ const (
 	doubtful      // the inputs have changed, and nothing shows that the change of a trigger was saved
 )
 
-// debt compares the triggers as they were before the dead run with the present state. triggers has the resources in
-// today's replace_triggered_by, and now has the digests of the state's objects.
+// debt says whether the replacement has to be brought back, by comparing the triggers from before the dead run with the
+// present state. The argument triggers has the resources in today's replace_triggered_by, and the argument now has the
+// digests of the state's objects.
 func (t *triggered) debt(triggers []string, now map[string]string, sameInputs bool) debt {
 	// A change to an instance with other keys only counts as possible, because it may be the trigger of another
 	// instance.
@@ -154,8 +155,9 @@ func (r *Recovery) lacksTriggered() bool {
 
 func (r *Recovery) hasSameFiles(run journal.Run) bool { return run.Files == r.Root.FilesDigest(run.ID) }
 
-// withTriggered adds to left, which is what the journal keeps of a dead run, the marks of the triggered replacements
-// that are still open. It removes all other such marks.
+// withTriggered marks the triggered replacements that are still open in what the journal keeps of a dead run, and
+// removes the mark from all other entries. The argument left is what the journal keeps, and run is the dead run's whole
+// record.
 func withTriggered(left, run journal.Run, all []*triggered) journal.Run {
 	for i := range left.Entries {
 		left.Entries[i].Triggered, left.Entries[i].Owed = false, false

@@ -32,8 +32,8 @@ const (
 	doubted
 )
 
-// trustIn judges a dead run's record. now is the present version of the state, and released is the ID of the dead run's
-// lock if this run has released it.
+// trustIn judges a dead run's record. The argument now is the present version of the state. The argument released is
+// the ID of the dead run's lock, if this run has released that lock.
 func trustIn(run journal.Run, now journal.StateVersion, released string) trust {
 	isRecorded := run.Trusted != journal.StateVersion{}
 	switch {
@@ -78,7 +78,8 @@ func (r *Recovery) TrustReleased(ctx context.Context) {
 }
 
 // KeepTrust is for a write to the state that creates and finishes nothing, such as a refresh or an import by a
-// recovery. Call it before the write, and call written afterwards. A record that was trusted before then stays trusted.
+// recovery. Call it before the write, and call the returned function afterwards. A record that was trusted before the
+// write stays trusted, unless the write had to wait for somebody else's lock.
 func (r *Recovery) KeepTrust(ctx context.Context) (written func()) {
 	if !slices.Contains(slices.Collect(maps.Values(r.trust)), trusted) {
 		return func() {}

@@ -73,8 +73,8 @@ func (w *worklist) hasFittingReceipt(a *attempt) bool {
 
 // waitedInVain reports whether a create depends on a resource of which no instance was finished, so that the create
 // cannot have begun. One unfinished instance is not enough: the graph has no instance keys, and a reference with a
-// literal key waits only for that one instance. A resource without instances does not make the create wait for its own
-// dependencies.
+// literal key waits only for that one instance. If a dependency has no instances, the create does not wait for what
+// that dependency itself depends on.
 func (w *worklist) waitedInVain(a *attempt, instances map[string][]string) bool {
 	awaited := func(resource string) []string {
 		return slices.DeleteFunc(slices.Clone(instances[resource]), func(at string) bool { return address.InOtherModuleInstance(at, a.address) })

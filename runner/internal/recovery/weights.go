@@ -11,9 +11,9 @@ import (
 // the create allows, how certain that fit is, and whether the create was seen to begin.
 type likeness [3]int
 
-// likeness compares an object with the attempt's create. planned has the create's values, and traits has those of the
-// object's values that any create of the group plans. allAccepted is true if there is a receipt for each create that
-// has begun. A value that the object lacks does not count against it, because the object may be unfinished.
+// likeness compares an object with the attempt's create. The argument planned has the create's values, and traits has
+// those of the object's values that any create of the group plans. allAccepted is true if there is a receipt for each
+// create that has begun. A value that the object lacks does not count against it, because the object may be unfinished.
 func (a *attempt) likeness(planned, traits object.Traits, allAccepted bool) likeness {
 	begun := 1
 	if a.unseen {

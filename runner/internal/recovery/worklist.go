@@ -31,13 +31,14 @@ type worklist struct {
 	// the runs for which the files that the root module reads by a literal path are unchanged
 	sameFiles map[string]bool
 	sameData  map[string]bool // the data sources that return what the state had; nil until a plan has shown that
-	// lost has the creates that had begun and that the state lacked when the recovery started, by resource.
+	// lost has the creates that had begun and whose objects the state lacked when the recovery started, by resource.
 	lost       map[string][]finding
 	unfinished bool // the recovery has stopped after [maxRounds], although it had more to try
 }
 
-// newWorklist opens an attempt for each finding that has an object to import or to look for. inputs returns the
-// digest of today's root and variables as a given run would have recorded it, to tell whether they have changed.
+// newWorklist opens an attempt for each finding that has an object to import or to look for. The function inputs
+// returns the digest of today's root module and variables as a given run would have recorded it, to tell whether they
+// have changed.
 func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs func(run string) string) worklist {
 	w := worklist{byAddress: map[string]*attempt{}, lost: map[string][]finding{}, made: map[string]map[string]string{}, named: namedImports(j)}
 	w.neverSaved = neverSaved(j, state)
@@ -239,8 +240,8 @@ func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored
 }
 
 // onlyRemakesSettings reports whether the targets name only lost state-only resources that providers take their
-// configuration from, such as a generated password. Such a run may go on despite open questions, because those
-// providers cannot import anything until it has made these resources again.
+// configuration from, such as a generated password. A run with only those targets may go on despite open questions,
+// because the providers cannot import anything until the run has made these resources again.
 func (w *worklist) onlyRemakesSettings(targets []string) bool {
 	settings := map[string]bool{}
 	notInState := w.resources(func(a *attempt) bool { return !a.inState() })

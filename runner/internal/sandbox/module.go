@@ -26,9 +26,9 @@ func callFromBelow(from *source.Source) string {
 	return ""
 }
 
-// moveToCopy makes the image's module editable. It copies the module into tree, moves the root module to where the same
-// relative path leads to that copy, and leaves a symbolic link in the root module's old place. So path.module, which a
-// state may hold, stays the same.
+// moveToCopy makes the image's module editable. It copies the module into the folder tree, moves the root module to
+// where the same relative path leads to that copy, and leaves a symbolic link in the root module's old place. So
+// path.module, which a state may hold, stays the same.
 func moveToCopy(from *source.Source, tree string) error {
 	module, rootDir := from.Module, from.Dir.Root
 	copied, err := worktree.Copy(module, tree)

@@ -24,7 +24,7 @@ type note struct {
 }
 
 // Fill puts the root module into the working directory, in place of [workdir.Dir.Reset] and [source.Source.Fill]. It
-// keeps the copy from an earlier start, which a person may have edited. If the source has changed too, it moves that
+// keeps the copy from an earlier start, which a person may have edited. If the source has changed since, it moves that
 // copy aside and makes a new one, so that no edit is ignored or lost.
 func Fill(ctx context.Context, from *source.Source) (source.Fetched, error) {
 	dir, origin := from.Dir, cmp.Or(from.Root, from.Config)
@@ -66,7 +66,7 @@ func Fill(ctx context.Context, from *source.Source) (source.Fetched, error) {
 }
 
 // InTree rewrites the arguments that name a file in the source folder, so that they name its copy, which is the file
-// that a person edits. An argument names a file if it is mark followed by a path.
+// that a person edits. An argument names a file if it consists of the prefix mark and a path.
 func InTree(from *source.Source, mark string, args []string) (moved []string) {
 	for _, arg := range args {
 		name, inSource := strings.CutPrefix(arg, mark+filepath.Clean(cmp.Or(from.Root, from.Config))+"/")

@@ -83,7 +83,7 @@ func (j *Job) Admit(ctx context.Context) error {
 }
 
 // Take checks the stack once more, and deletes the root modules that earlier launches have recorded. This run makes
-// them outdated, and a launcher would otherwise apply them again.
+// them outdated, and if they stayed, a launcher would apply them again.
 func (j *Job) Take(ctx context.Context) error {
 	custody, err := j.check(ctx)
 	if err != nil {

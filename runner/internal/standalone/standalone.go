@@ -50,10 +50,11 @@ type Job struct {
 	// belongs in this stack's history. It is false if they have failed, or have found that somebody else manages the
 	// stack.
 	checked, belongs bool
-	// touched is true if the run may have written the state. It is false before the run's turn, and if a failed run has
-	// left the lock's Lease unchanged.
+	// touched is true if the run may have written the state. It is false until [Job.Enter] has let the run work on the
+	// state, and if a failed run has left the lock's Lease unchanged.
 	touched bool
-	// lockVersion is the version of the state lock at the start of the run's turn, or empty if it could not be read.
+	// lockVersion is the version of the state lock when [Job.Enter] let the run begin, or empty if it could not be
+	// read.
 	lockVersion string
 	owesBackup  bool // the state still has to be backed up before the run writes it
 	// ownersDiff is true if the plan's diff is stored with the Job that owns the pod, although no flag has asked for
@@ -109,8 +110,8 @@ func (j *Job) Open(ctx context.Context, request *operation.Request, stores *oper
 	}
 }
 
-// QueueFor makes [Job.Enter] wait for the runs of other pods. tracker follows the state's lock Lease. Call it only
-// after [Job.FindPod] has found the pod.
+// QueueFor makes [Job.Enter] wait for the runs of other pods. The tracker is the one that follows the state's lock
+// Lease. Call it only after [Job.FindPod] has found the pod.
 func (j *Job) QueueFor(tracker *locking.Tracker) {
 	j.turn = locking.NewTurn(j.place.Cluster, *j.pod, tracker)
 }
@@ -132,7 +133,8 @@ func (j *Job) Enter(ctx context.Context) error {
 	}
 	j.touched = true
 	j.recordStart(ctx)
-	// While somebody holds the lock, backups of their unfinished work could push out the backup from before it.
+	// Put off the backup while somebody holds the lock. Backups of their unfinished work could push out the backup from
+	// before that work.
 	if !found.Held() {
 		j.backUpBefore(ctx)
 	}

@@ -27,8 +27,8 @@ type Actions struct {
 	changed map[string]bool      // the resources whose change has begun
 }
 
-// FollowActions sets c.Actions, which tracks the command's Terraform actions. planned has the actions of a saved plan.
-// An apply without a saved plan announces its actions in its events.
+// FollowActions sets c.Actions, which tracks the command's Terraform actions. The argument planned has the actions of a
+// saved plan. An apply without a saved plan announces its actions in its events.
 func (r *Runner) FollowActions(c *Command, planned []runtime.Invocation, destroys bool) {
 	a := &Actions{stop: r.Stop, destroys: destroys, left: slices.Clone(planned), changed: map[string]bool{}}
 	c.Actions = a
@@ -82,8 +82,8 @@ func (a *Actions) end(i runtime.Invocation) {
 	a.ended = append(a.ended, i)
 }
 
-// withoutOne removes the first occurrence of i from all. It leaves any others, because a trigger may list the same
-// action twice.
+// withoutOne removes the first occurrence of an invocation from a list. It leaves any further occurrences, because a
+// trigger may list the same action twice.
 func withoutOne(all []runtime.Invocation, i runtime.Invocation) []runtime.Invocation {
 	if at := slices.Index(all, i); at >= 0 {
 		return slices.Delete(all, at, at+1)
@@ -109,7 +109,7 @@ func (p ActionProgress) Guards() bool {
 	return slices.ContainsFunc(p.Open, func(i runtime.Invocation) bool { return strings.HasPrefix(i.Event, "Before") })
 }
 
-// Progress returns what is known now. a may be nil.
+// Progress returns what is known now. It may be called on a nil Actions.
 func (a *Actions) Progress() (p ActionProgress) {
 	if a == nil {
 		return p

@@ -14,8 +14,8 @@ import (
 	"github.com/captf/captf-runner/runner/plan"
 )
 
-// Do calls do as a named step, and reports the step's start and end to the console. It returns an error without calling
-// do if the run was asked to stop.
+// Do calls a function as a named step, and reports the step's start and end to the console. It returns an error without
+// calling the function if the run was asked to stop.
 func (r *Runner) Do(name string, do func() error) error {
 	if r.Stop.Cause() != nil {
 		return failure.Interrupted(r.Stop, name, "not started")
@@ -30,7 +30,7 @@ func (r *Runner) ShowPlan(ctx context.Context, file string) (*tfjson.Plan, error
 	return r.ShowPlanIn(ctx, file, document)
 }
 
-// ShowPlanIn is like [Runner.ShowPlan], but leaves the JSON in the file document.
+// ShowPlanIn is like [Runner.ShowPlan], but leaves the JSON in a file at the path document.
 func (r *Runner) ShowPlanIn(ctx context.Context, file, document string) (shown *tfjson.Plan, err error) {
 	err = r.Do(Show, func() error {
 		read, exit, output, err := r.Runtime.ShowPlanIn(ctx, file, document)

@@ -22,8 +22,8 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// Failed prints the text of a command that did not go through [Runner.Run], and returns its failure. output must
-// not have the document that the command prints, such as a plan.
+// Failed prints the text of a command that did not go through [Runner.Run], and returns its failure. The output must
+// not contain the document that the command prints, such as a plan.
 func (r *Runner) Failed(name string, exit runtime.Exit, output *runtime.Output) *failure.Error {
 	if text := strings.TrimSpace(output.Text()); text != "" {
 		r.Console.Print(text)
@@ -46,7 +46,7 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 			return f, runtime.FailureProvider
 		}
 		f := failure.Interrupted(r.Stop, o.Name, "the step was interrupted")
-		f.Tail = f.Err.Error() + "\n" + out.Tail() // which may be only a banner
+		f.Tail = f.Err.Error() + "\n" + out.Tail() // the runtime's tail may be only a banner
 		return f, ""
 	}
 	if o.Output.TooLarge && len(out.Changes) > 0 && o.causedByStop() {
@@ -114,8 +114,8 @@ func classOf(o Outcome, stopped bool) runtime.Failure {
 // Forbidden matches the message of an API server about a missing right. The text may be wrapped.
 var Forbidden = lazyregexp.New(`is\s+forbidden:\s`)
 
-// notStarted returns the failure of a step whose process could not be started. If nothing has run
-// before, this may be the fault of the image; later the machine lacks some resource.
+// notStarted returns the failure of a step whose process could not be started. If no process has run before, the image
+// may be at fault. Once a process has run, the likely cause is that the machine lacks some resource.
 func (r *Runner) notStarted(step string, err error) *failure.Error {
 	f := failure.New(result.ReasonBackend, step, fmt.Errorf("%w: %s", err, failure.OrMoreFiles(err, "try again")))
 	if !r.started && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ENOEXEC)) {
@@ -127,8 +127,9 @@ func (r *Runner) notStarted(step string, err error) *failure.Error {
 // maxCause is how many bytes of a runtime's message the last line of the log quotes.
 const maxCause = 300
 
-// causeText returns the first error, to be appended to a sentence, if the advice refers to it and
-// it is not about a resource.
+// causeText returns the command's first error, to be appended to a sentence. It does so for the classes of failure
+// whose advice refers to that error: missing rights, a quota, the backend, and a failed write of the state. For all
+// other classes it returns "".
 func (r *Runner) causeText(class runtime.Failure, out *runtime.Output) string {
 	switch class {
 	case runtime.FailureRBAC, runtime.FailureQuota, runtime.FailureBackend, runtime.FailureStateWrite:
@@ -143,8 +144,8 @@ func (r *Runner) causeText(class runtime.Failure, out *runtime.Output) string {
 	return ": " + result.Cut(strings.Join(strings.Fields(text), " "), maxCause)
 }
 
-// failedResources lists the resources that an error names, and those whose change has failed without such an error. The
-// latter get the summary of the first error that names no resource.
+// failedResources lists the resources that an error names, and those whose change has failed although no error names
+// them. The latter get the summary of the first error that names no resource.
 func failedResources(out *runtime.Output) []result.ErrorResource {
 	var list []result.ErrorResource
 	nameless := ""
@@ -218,7 +219,8 @@ var staleDigest = lazyregexp.New(`state\s+data\s+in\s+S3\s+does\s+not\s+have\s+t
 
 var otherSchema = lazyregexp.New(`(?s)error\s+marshaling\s+prior\s+state:.*(schema\s+version\s+\d+\s+for|unsupported\s+attribute)`)
 
-// hasOtherSchema reports whether show has met a resource that the plan has not upgraded, because a target left it out.
+// hasOtherSchema reports whether the command show has failed on a resource that is stored in an older or newer schema.
+// The plan has not upgraded that resource, because a -target left it out.
 func hasOtherSchema(out *runtime.Output) bool { return otherSchema().MatchString(out.Text()) }
 
 var identityChange = lazyregexp.New(`(?s)Unexpected\s+Identity\s+Change.*?Current\s+Identity:(.*?)New\s+Identity:`)

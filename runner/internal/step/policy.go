@@ -30,7 +30,8 @@ func (r *Runner) CheckPolicy(ctx context.Context, program, document, temp string
 		return nil, failure.Workdir(err)
 	}
 	defer input.Close()
-	// In the root module's folder, files of the module could override the policy's rules.
+	// The policy runs in an empty folder. In the root module's folder, files of the module could override the policy's
+	// rules.
 	empty, err := os.MkdirTemp(temp, "policy-")
 	if err != nil {
 		return nil, failure.Workdir(err)
@@ -67,7 +68,7 @@ func (r *Runner) CheckPolicy(ctx context.Context, program, document, temp string
 	return refusedBy(err, clean(result.Plain(clean(printed)))), nil
 }
 
-// refusedBy returns the failure for a policy program that has ended with the error end. The text is one line, since
+// refusedBy returns the failure for a policy program that has ended with the given error. The text is one line, since
 // some readers show only the first. It quotes as much of the end of the program's output as fits into a result.
 func refusedBy(end error, printed string) *failure.Error {
 	text := fmt.Sprintf("the policy refused the plan (%v): ", end)

@@ -19,7 +19,7 @@ type Reading struct {
 	MayFail bool          // a non-zero exit code is no error, so that the output can still be used
 }
 
-// Read runs the command c, and streams its standard output to read. That output is never shown.
+// Read runs the command c, and streams its standard output to the function read. That output is never shown.
 func (r *Runner) Read(ctx context.Context, c Reading, read func(io.Reader) error) error {
 	return r.Do(c.Name, func() error {
 		if c.Limit > 0 {

@@ -16,12 +16,14 @@ import (
 
 // Relay is a state server inside the runner. A command can use it in place of the backend that init has configured.
 type Relay interface {
-	// Begin points the next command at the relay. Call end once that command has ended. end waits for any open request,
-	// adds the errors of failed requests to the output, and restores the original backend for later commands.
+	// Begin points the next command at the relay. Call the returned function once that command has ended. It waits for
+	// any open request, adds the errors of failed requests to the output, and restores the original backend for later
+	// commands.
 	Begin(context.Context) (end func(*runtime.Output) error)
 	// Busy reports whether the relay is working on a request of the runtime. The runtime is sure to get an answer.
 	Busy() bool
-	// WatchSaves calls see when a save of the next command arrives, and again with its result. see must not block.
+	// WatchSaves calls the function see when a save of the next command arrives, and again with the save's result. The
+	// function must not block.
 	WatchSaves(see func(waiting bool, err error))
 	// Failures returns the errors that the last command has got for its requests, or nil.
 	Failures() error
@@ -68,8 +70,8 @@ func (o Outcome) AsOvertaken() *failure.Error {
 	return f
 }
 
-// MayBeOfBackend reports whether an error may come from a failed save of the state during an apply. Such an error has
-// only the backend's text, whereas a provider's error names a resource or a place in the configuration.
+// MayBeOfBackend reports whether an error may come from a failed save of the state during an apply. The error of a
+// failed save has only the backend's text, whereas a provider's error names a resource or a place in the configuration.
 func MayBeOfBackend(d runtime.Diagnostic) bool {
 	return d.Address == "" && d.File == "" && !plugin.BrokeOff(d.Summary)
 }
@@ -79,8 +81,8 @@ func (o Outcome) MayHaveFailedToSave() bool {
 	return o.RelayErr != nil || slices.ContainsFunc(o.Output.Errors, MayBeOfBackend)
 }
 
-// failedByRelay reports whether the relay's error should determine why the command has failed, in place of class, which
-// was derived from the command's output.
+// failedByRelay reports whether the relay's error should determine why the command has failed. The alternative is the
+// given class of failure, which was derived from the command's output.
 func (o Outcome) failedByRelay(class runtime.Failure) bool {
 	switch class {
 	case runtime.FailureStateWrite, runtime.FailureLockLost, runtime.FailureKilled, runtime.FailureCrashed:

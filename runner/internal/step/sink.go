@@ -98,7 +98,7 @@ func (s *sink) Guarding(sofar *runtime.Output) bool {
 }
 
 // EndingPause is called at the end of the pause that [sink.NeedsPause] has asked for, while the providers are still
-// paused. kill kills a provider by its name.
+// paused. The function kill kills a provider by its name.
 func (s *sink) EndingPause(sofar *runtime.Output, kill func(provider string) bool) {
 	s.endingPause(sofar, kill)
 }
@@ -149,8 +149,9 @@ func (s *sink) show(output *runtime.Output) {
 	}
 }
 
-// waitLine is called for each line of output, to measure the wait for the lock. begins is true if the line announces a
-// wait. Any other line ends the wait, because the runtime prints its next line when it gets the lock or gives up.
+// waitLine is called for each line of output, to measure the wait for the lock. The argument begins is true if the line
+// announces a wait. Any other line ends the wait, because the runtime prints its next line when it gets the lock or
+// gives up.
 func (s *sink) waitLine(begins bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -187,7 +187,9 @@ func (r *Runner) Argv(c Command) []string {
 	return c.Args(args)
 }
 
-// Run runs a command. The error says that its process could not be started.
+// Run runs a command. If the command has a relay, and fails before any runtime has made a request to it, Run runs the
+// command once more without the relay. An error means that the process could not be started. The failure of the command
+// itself is in the outcome.
 func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (Outcome, error) {
 	o, err := r.runOnce(ctx, c, observer)
 	if err != nil || c.Relay == nil || !o.failedBeforePlan() || r.Stop.Cause() != nil || !c.Relay.FallBack() {
@@ -247,7 +249,7 @@ func (r *Runner) End(o Outcome) Outcome {
 	return o
 }
 
-// watch starts everything that runs alongside a command and depends on its output, until end is
+// watch starts everything that runs alongside a command and depends on its output, until the returned function is
 // called. None of it delays the command.
 func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp context.CancelCauseFunc) (out *sink, end func()) {
 	var background sync.WaitGroup

@@ -20,8 +20,9 @@ func (r *Runner) CutOff(e runtime.Event) bool {
 	return mayBeUnfinished || r.Cancelled(e)
 }
 
-// hasWritesLeft reports whether a planned create or update has not begun. A runtime goes on starting changes for a moment
-// after a SIGINT, and then cancels them, so the request of such a change could reach the cloud and get no answer.
+// hasWritesLeft reports whether a planned create or update has not begun. A runtime goes on starting changes for a
+// moment after a SIGINT, and then cancels them. The request of a change that starts in that moment could reach the
+// cloud, and get no answer.
 func hasWritesLeft(sofar *runtime.Output) bool {
 	left := 0
 	for _, c := range sofar.Planned {
@@ -37,9 +38,9 @@ func hasWritesLeft(sofar *runtime.Output) bool {
 	return left > 0
 }
 
-// endPause is called while the providers are paused for a stop. It kills each provider that would cancel a running
-// update. After a cancellation, the provider would save all the planned values, even those that it has not sent, and no
-// later plan would show that a password is missing.
+// endPause is called while the providers are paused for a stop. It kills the providers that would cancel a running
+// update, with the exception that [providersToKill] describes. A provider that is left to cancel its update saves all
+// the planned values, even those that it has not sent, and no later plan shows that a password is missing.
 func (r *Runner) endPause(c Command, sofar *runtime.Output, kill func(provider string) bool) {
 	var receipts []journal.Receipt
 	if c.Receipts != nil {

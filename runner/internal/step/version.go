@@ -36,8 +36,8 @@ func isUntested(tofu bool, release string) bool {
 	return err == nil && slices.Compare(v.Segments()[:2], newest) > 0
 }
 
-// invokesWithinChanges reports whether a runtime is Terraform 1.16 or later. That runs an action inside the step of its
-// resource, and takes one that a SIGINT has ended for a success.
+// invokesWithinChanges reports whether a runtime is Terraform 1.16 or later. Those versions run an action as a part of
+// its resource's change, and treat an action that a SIGINT has ended as a success.
 func invokesWithinChanges(out *runtime.Output) bool {
 	v, err := version.NewVersion(out.Version)
 	return err == nil && !out.Tofu && slices.Compare(v.Segments()[:2], []int{1, 16}) >= 0

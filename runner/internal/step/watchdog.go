@@ -61,14 +61,15 @@ func (w *watchdog) watch(ctx context.Context, limit time.Duration) {
 	}
 }
 
-// judge returns why a step that is past its time limit should be stopped, or nil. foreign is true if somebody else
-// holds the lock. before and now are the work that the step's processes had done at the previous check and at this one.
-// A step that holds the lock itself may still be stuck, because the answer to its lock request may have been lost.
+// judge returns why a step that is past its time limit should be stopped, or nil. The argument foreign is true if
+// somebody else holds the lock. The other two arguments are the work that the step's processes had done at the previous
+// check and at this one. A step that holds the lock itself may still be stuck, because the answer to its lock request
+// may have been lost.
 func (w *watchdog) judge(foreign bool, before, now runtime.Work) error {
 	switch {
 	case w.out.waitsForLock() && foreign:
 		return errOverdue
-	// A step that waits for the relay is not stuck, and would be killed with the lock held.
+	// A step that waits for the relay is not stuck. Stopping it could kill it while it holds the lock.
 	case before != nil && now.Idle(before) && !w.command.WaitsForRelay():
 		return backend.ErrUnanswered
 	}

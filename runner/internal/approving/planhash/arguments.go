@@ -10,8 +10,8 @@ import (
 )
 
 // Arguments returns a short digest of each data source, and of each changed argument of a resource, by name. The
-// digests only serve to explain that a hash differs because of a data source, so it returns nil for a plan without one.
-// The names have no instance keys, which may be secret.
+// digests only serve to explain that a hash differs because of a data source, so it returns nil for a plan without data
+// sources. The names have no instance keys, which may be secret.
 func (r Run) Arguments(p *tfjson.Plan) map[string]string {
 	digests := map[string]string{}
 	add := func(name string, value any) {

@@ -20,9 +20,10 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// addFiles adds to inputs the digests of the files that an approval covers. These are the configuration files of each
-// module, the files in a module's folder that the configuration mentions, and the paths that a module names with ../.
-// If everything is true, it adds all files in the modules' folders, and in the parent folders that a module names.
+// addFiles adds the digests of the files that an approval covers to the map inputs. These are the configuration files
+// of each module, the files in a module's folder that the configuration mentions, and the paths that a module names
+// with ../. If the argument everything is true, it adds all files in the modules' folders, and in the parent folders
+// that a module names.
 func (r Run) addFiles(inputs map[string]string, tree root.Tree, mentioned mentions, everything bool) error {
 	w := walker{Run: r, inputs: inputs, mentioned: mentioned, everything: everything, seen: map[visit]bool{}}
 	var err error
@@ -84,9 +85,11 @@ func (w *walker) addModule(call, dir string) (err error) {
 	return nil
 }
 
-// addNamed adds the files that a module refers to by a path with ../. If that path names a folder above the module, it
-// follows no symbolic link to another folder. The run's copy of such a folder consists of links, which would lead to
-// the whole machine.
+// addNamed adds the files that a module refers to by a path with ../.
+//
+// If that path names a folder above the module, the folder is added only if the hash covers all files. No symbolic link
+// to another folder is followed there, because the run's copy of a folder above the module consists of links, which
+// would lead to the whole machine.
 func (w *walker) addNamed(pattern root.Pattern) error {
 	hasRunnersFiles := subpath.Contains(pattern.Dir, filepath.Join(w.work, ".terraform", "modules"))
 	if hasRunnersFiles {
@@ -121,7 +124,8 @@ func (w walker) whole() *walker {
 	return &w
 }
 
-// name returns a path relative to base, which is the root or the current module.
+// name returns a path relative to the folder base, which is that of the root module or of the current module. In the
+// second case, the result begins with the module's name.
 func (w *walker) name(base, path string) string {
 	relative, _ := filepath.Rel(base, path) // both are absolute
 	if base == w.root {

@@ -81,7 +81,7 @@ func (r Run) Of(p *tfjson.Plan) (Hash, error) {
 // AsP2 returns P3 with the prefix p2, for launchers of earlier releases, which refuse any other prefix.
 func (h Hash) AsP2() string { return strings.Replace(h.P3, "p3:", "p2:", 1) }
 
-// ApprovedBy reports whether approved is one of the plan's hashes.
+// ApprovedBy reports whether the given hash is one of the plan's hashes.
 func (h Hash) ApprovedBy(approved string) bool {
 	return approved != "" && slices.Contains([]string{h.P3, h.AsP2(), h.P2, h.wholeObjects}, approved)
 }

@@ -12,8 +12,9 @@ import (
 // addValues adds to l.Inputs the variables, and the attributes of resources and data sources that a provisioner reads.
 //
 // It leaves out ephemeral variables, which are meant to differ between a plan and its apply. It also leaves out a
-// sensitive variable that a provider block uses or that nothing mentions, unless a provisioner reads it. That is often
-// a credential which each run gets anew.
+// sensitive variable that is probably a credential, which each run may get anew. A sensitive variable counts as a
+// credential if a provider block uses it, or if nothing mentions it. It is added all the same if a provisioner reads
+// it.
 func (r Run) addValues(l Lasting, p *tfjson.Plan, mentioned mentions, except map[string]bool) error {
 	ephemeral, err := r.Root.Ephemeral()
 	if err != nil {

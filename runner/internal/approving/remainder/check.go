@@ -63,8 +63,8 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []Dif
 	return slices.Concat(inFlight, inputs, differences)
 }
 
-// changeOf returns the approved change of an object, or a zero one. An object that create_before_destroy has
-// deposed since belongs to the replacement at its address.
+// changeOf returns the approved change of an object, or the zero change. If create_before_destroy has deposed the
+// object since the approval, it returns the approved replacement at the object's address.
 func (a Approved) changeOf(rc *tfjson.ResourceChange) change {
 	c, isListed := a.Changes[objectName(rc)]
 	if !isListed && a.Changes[rc.Address].Actions.Replace() {

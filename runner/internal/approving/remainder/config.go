@@ -57,7 +57,7 @@ func (a arguments) inside(name string) arguments {
 	return blocks[0]
 }
 
-// maySet reports whether the configuration may be what gives the attribute name its value v. If not, the provider has
+// maySet reports whether the value v of the named attribute may come from the configuration. If not, the provider has
 // computed it.
 func (a arguments) maySet(name string, v value) bool {
 	mayBeDynamic := areBlocks(v) && !volatile().MatchString(name)

@@ -63,7 +63,8 @@ func (c comparison) unapprovedEdits(approved edits, before, after object, config
 
 // isLeftOf reports whether the planned change of an attribute is what remains of the approved edit e. The attribute has
 // to get its approved value, and must now have either that value or the old one that the reviewer saw. Any third value
-// may be somebody's manual fix, which the apply must not overwrite.
+// may be somebody's manual fix, which the apply must not overwrite. There is one exception, for a new value that is
+// still unknown.
 func (c comparison) isLeftOf(e edit, name string, before, after value, config arguments) bool {
 	if len(e.Inside) > 0 {
 		isNested := (before == nil || block(before) != nil) && (after == nil || block(after) != nil)
@@ -72,7 +73,8 @@ func (c comparison) isLeftOf(e edit, name string, before, after value, config ar
 	if reflect.DeepEqual(before, after) {
 		return c.matches(e.To, after) || c.matches(e.To, withoutEmpty(after))
 	}
-	// If the new value is still unknown, a third value may be the provider's, or that of the update itself.
+	// If the new value is still unknown, a third value is allowed where the provider may have computed it, or where the
+	// interrupted update may have set it.
 	cutOff := c.steps.Update == approval.Begun || c.steps.Update == approval.Stopped
 	computedAnew := after == unknown{} && (cutOff || !config.maySet(name, before))
 	return c.matches(e.To, after) && (computedAnew || c.digest(before) == e.From)

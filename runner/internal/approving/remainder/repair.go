@@ -69,8 +69,9 @@ func (c comparison) checkFinish() string {
 	return c.checkUnfixed(c.undone())
 }
 
-// checkUnfixed objects if the plan would undo a change that somebody has made to a new object since its create. fixed
-// lists the attributes that show such a change. An upgrade of a Helm release by somebody else counts too.
+// checkUnfixed objects if the plan would undo a change that somebody has made to a new object since its create. The
+// argument fixed lists the attributes that somebody has changed. An upgrade of a Helm release by somebody else counts
+// too.
 func (c comparison) checkUnfixed(fixed []string) string {
 	if provider.WasUpgraded(c.kind(), flattened(c.before())) && !hasOwnRevision(c.now, c.steps) {
 		return "it has been upgraded since its create, and the plan would undo that"
@@ -119,7 +120,8 @@ func keeps(was, will value, config arguments) bool {
 	return isList && slices.EqualFunc(old, next, func(was, will value) bool { return keeps(was, will, config) })
 }
 
-// restored returns the names of the members to which an update adds a value that an import would have read.
+// restored returns the names of the members to which an update adds a value that the real object is known to lack,
+// because an import would have read that value.
 func restored(kind string, before, after object) (names []string) {
 	was := flattened(withoutEmpty(before))
 	for name, member := range after {

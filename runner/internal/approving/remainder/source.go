@@ -55,8 +55,8 @@ func (p Plan) approveSources() map[string]source {
 }
 
 // onceRead returns what a data source with these planned values is expected to show after it has been read. A read
-// fills in defaults, and may rewrite an argument. So an unset argument may then have any value. So may a constant,
-// because the hash of the configuration files already covers it.
+// fills in defaults, and may rewrite an argument. So an unset argument may then have any value. An argument that is set
+// to a constant may have any value too, because the hash of the configuration files already covers it.
 func onceRead(values object, config arguments) object {
 	expected := object{}
 	for name, v := range values {

@@ -30,8 +30,9 @@ func (c comparison) checkSent() Difference {
 	}
 }
 
-// unplannedSecrets returns the names of the sensitive arguments that the approved update was to change, and that
-// the plan now leaves as they are. sensitive is the mask of after.
+// unplannedSecrets returns the names of the sensitive arguments that the approved update was to change, and that the
+// plan now leaves as they are. The argument sensitive is the plan's after_sensitive, which marks the sensitive parts of
+// the planned values.
 func (k key) unplannedSecrets(approved edits, before, after object, sensitive value, config arguments) (names []string) {
 	for _, name := range namesIn(before, after) {
 		e, isEdited := approved[k.digest(name)]

@@ -20,8 +20,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Unused returns the hash that now approves a plan with changes whose content has the hash h. It differs from h if an
-// earlier apply has used h up.
+// Unused returns the hash that now approves a plan with changes, given the hash h of the plan's content. The result
+// differs from h if an earlier apply has already used h as its approval.
 func (t *Tracker) Unused(h planhash.Hash) planhash.Hash { return h.Unused(&t.record) }
 
 // Resumes reports whether this run repeats the command of an unfinished apply.
@@ -72,8 +72,8 @@ func (t *Tracker) WhyUsed(hash string) string {
 	return "the approved plan was begun by another operation, or with another --target, --replace or --refresh"
 }
 
-// ToReplace returns the addresses for -replace in a run with this approval, so that each approved replacement is
-// made once. pull reads the state.
+// ToReplace returns the addresses for -replace in a run with this approval, so that each approved replacement is made
+// once. The function pull reads the state.
 func (t *Tracker) ToReplace(ctx context.Context, hash string, key []byte, pull func(context.Context) (tfstate.File, error)) ([]string, error) {
 	if t.HasSucceeded(hash) {
 		return nil, nil
@@ -98,8 +98,8 @@ func (t *Tracker) Supersedes(ctx context.Context, key []byte, p *tfjson.Plan, at
 	return canCompare && t.stored.Approved.IsSuperseded(t.record.Last.Progress, remainder.Plan{Plan: p, Key: key}, at)
 }
 
-// Differences says how a plan differs from what is left of the unfinished apply's plan. unknown has the creates
-// that the recovery knows nothing about.
+// Differences says how a plan differs from what is left of the unfinished apply's plan. The argument unknown has the
+// creates whose objects the recovery could neither find nor rule out.
 func (t *Tracker) Differences(ctx context.Context, run planhash.Run, p *tfjson.Plan, unknown []journal.Entry) ([]remainder.Difference, error) {
 	if err := t.loadPlan(ctx); err != nil {
 		return nil, err
@@ -127,7 +127,8 @@ var errOvertaken = errors.New("the approval has just been cancelled, or used by 
 // maxPlanSize is what fits into a Secret, in bytes.
 const maxPlanSize = 1000 << 10
 
-// Begin records that an approved plan is about to be applied. content is its hash before [Tracker.Unused].
+// Begin records that an approved plan is about to be applied. The argument content is the hash of the plan's content,
+// before [Tracker.Unused] is applied to it.
 func (t *Tracker) Begin(ctx context.Context, run planhash.Run, p *tfjson.Plan, content planhash.Hash, summary string) error {
 	if t.Record == nil {
 		return t.unrecorded(failure.Usagef("this run has no place for the record of approvals: name one with --rescue-dir"))
@@ -183,8 +184,8 @@ func (t *Tracker) Resume(ctx context.Context, changes []plan.Change) error {
 	})
 }
 
-// takeOver records this run as the one that carries out the last approval. claim may edit the record, and returns false
-// if another run or a cancel has changed the approval meanwhile, which fails the run.
+// takeOver records this run as the one that carries out the last approval. The function claim may edit the record. It
+// returns false if another run or a cancel has changed the approval meanwhile, which fails the run.
 func (t *Tracker) takeOver(ctx context.Context, claim func(*approval.Ledger) bool) error {
 	run := tfstate.NewUUID()
 	err := t.update(ctx, func(r *approval.Ledger) error {

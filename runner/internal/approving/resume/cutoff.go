@@ -57,8 +57,8 @@ func (t *Tracker) noteCutOff(r *approval.Ledger, steps resources) {
 	r.AddActions(StoredActions(actions.Due, actions.Failed))
 }
 
-// EditCutOff applies edit to the record's unfinished updates and actions, and stores the result. It makes no request if
-// the edit changes nothing.
+// EditCutOff applies an edit to the record's unfinished updates and actions, and stores the result. It makes no request
+// if the edit changes nothing.
 func (t *Tracker) EditCutOff(ctx context.Context, edit func(*approval.Ledger)) error {
 	if t.Record == nil {
 		return nil

@@ -20,8 +20,8 @@ func noteMade(p *approval.Progress, kind string, o provider.Attributes) {
 }
 
 // noteReceipts copies the identities from the journal's receipts into the progress, because the journal drops a receipt
-// once the state has its object. It takes only the runs that started since began, and only the resource types with an
-// interrupted create.
+// once the state has its object. It takes only the runs that started since the approved apply began, and only the
+// resource types with an interrupted create.
 func noteReceipts(p *approval.Progress, j journal.Journal, began time.Time) {
 	for _, run := range j.Runs {
 		if run.Started.Before(began) {
@@ -43,9 +43,9 @@ func noteReceipts(p *approval.Progress, j journal.Journal, began time.Time) {
 	}
 }
 
-// recordStopped records the identities of the objects that the runtime has just saved for cancelled creates, whose
-// addresses are in stopped. That has to happen now, because the next refresh overwrites them with whatever object has
-// their name by then.
+// recordStopped records the identities of the objects that the runtime has just saved for the cancelled creates at
+// these addresses. That has to happen now, because the next refresh overwrites them with whatever object has their name
+// by then.
 func (t *Tracker) recordStopped(ctx context.Context, stopped map[string]bool) error {
 	if len(stopped) == 0 || !t.record.Last.Unfinished() {
 		return nil

@@ -57,9 +57,11 @@ func withoutAnswer(s approval.Steps, action string) approval.Steps {
 	return s
 }
 
-// withJournal returns the progress with the fields Named and Recovered filled in from the journal. sought has the
-// addresses that a recovery is going to import. An object counts as Recovered only if its run started after began,
-// because earlier runs did not work under this approval.
+// withJournal returns the progress with the fields Named and Recovered filled in from the journal. The argument sought
+// has the addresses that a recovery is going to import, and the argument began is the start of the approved apply.
+//
+// An object counts as Recovered only if its create has not failed, and its run did not start before the approved apply.
+// Earlier runs did not work under this approval.
 func withJournal(known resources, j journal.Journal, sought map[string]bool, began time.Time) resources {
 	all := resources{}
 	maps.Copy(all, known)

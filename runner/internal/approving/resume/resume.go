@@ -67,8 +67,8 @@ type Tracker struct {
 }
 
 // Open reads the record of approvals. Call it once the run no longer waits for the lock. It ends an unfinished approval
-// if another program has written the state since. hashes is true if the run computes a plan's hash, and destroys if its
-// plan is a destroy.
+// if another program has written the state since. The argument hashes is true if the run computes a plan's hash, and
+// the argument destroys is true if its plan is a destroy.
 func (t *Tracker) Open(ctx context.Context, hashes, destroys bool) error {
 	t.scope = scopeOf(t.Steps.Args, destroys)
 	t.replaces = len(t.Steps.Args.Replace) > 0
@@ -106,7 +106,7 @@ func scopeOf(args runtime.Args, destroys bool) string {
 	return fmt.Sprintf("%.16x", sha256.Sum256(text))
 }
 
-// End ends the approval of an unfinished apply. cause is a noun, such as "a restore".
+// End ends the approval of an unfinished apply. The argument cause is a noun, such as "a restore".
 func (t *Tracker) End(ctx context.Context, cause string) error {
 	if !t.record.Last.Unfinished() {
 		return nil
@@ -130,8 +130,8 @@ func (t *Tracker) Refreshing(ctx context.Context) error {
 }
 
 // Recovering has to be called before a recovery writes the state. It ends an unfinished approval if the root module has
-// changed, and otherwise adds what the journal shows to its progress. sought has the addresses that the recovery may
-// import.
+// changed, and otherwise adds what the journal shows to the approval's progress. The argument sought has the addresses
+// that the recovery may import.
 func (t *Tracker) Recovering(ctx context.Context, j journal.Journal, sought map[string]bool) error {
 	t.recovers = true
 	if t.record.Last.Unfinished() && !t.hasSameRoot() {
@@ -153,7 +153,8 @@ func (t *Tracker) hasSameRoot() bool {
 	return last.Root == t.Root.ConfigDigest(last.Content)
 }
 
-// Close notes which state the run leaves, so that the next one notices if something else writes it.
+// Close records the version of the state that the run leaves, if an approved apply is unfinished. The next run then
+// notices if something else has written the state.
 func (t *Tracker) Close(ctx context.Context) {
 	last := t.record.Last
 	if !last.Unfinished() || last.State != "" || !t.stateAtRest {

@@ -45,7 +45,8 @@ func (t *Tracker) staleSecrets(p *tfjson.Plan) (all []remainder.Difference) {
 }
 
 // WarnOfStaleSecrets warns of each imported object that keeps an old secret although the plan generates a new one. It
-// is for a run with a new plan, since a resumed apply is refused for that reason.
+// is for a run with a new plan. A resumed apply needs no warning, because a stale secret makes [Tracker.Differences]
+// refuse it.
 func (t *Tracker) WarnOfStaleSecrets(p *tfjson.Plan) {
 	for _, stale := range t.staleSecrets(p) {
 		t.Steps.Console.Warn(stale.Text)

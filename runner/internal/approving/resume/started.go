@@ -11,8 +11,8 @@ import (
 )
 
 // EndStarted marks as used every approval with which a Job of this stack was started. Call it before this run changes
-// resources. A Job's pod may have died before it marked its own hash, and that hash would approve a plan again if the
-// change were made and then reverted.
+// resources. A Job's pod may have died before it marked its own hash as used. If that hash stayed unused, and the
+// change were made and then reverted, the hash would approve the same plan again.
 func (t *Tracker) EndStarted(ctx context.Context) error {
 	if t.Started == nil {
 		return nil

@@ -18,7 +18,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// InFiles returns stores whose paths begin with this one.
+// InFiles returns stores that are files, whose names begin with the given path.
 func InFiles(path string) backend.ApprovalStores {
 	return backend.ApprovalStores{Record: journal.File(approval.FileName(path)), Plan: journal.File(path + ".approved-plan")}
 }
@@ -53,7 +53,8 @@ func (t *Tracker) load(ctx context.Context) error {
 	return nil
 }
 
-// update stores what change makes of the record. After a conflict it calls change again, with the newer record.
+// update edits the record with the function change, and stores the result. After a conflict it calls the function
+// again, with the newer record.
 func (t *Tracker) update(ctx context.Context, change func(*approval.Ledger) error) error {
 	ctx, cancel := timeout.AfterStep(ctx, t.Steps.Stop)
 	defer cancel()

@@ -66,8 +66,8 @@ func (w *watcher) writeSoon() {
 	}
 }
 
-// keepWriting calls write in the background whenever the progress has changed, and again if write returns true. stop
-// returns once the last call has ended.
+// keepWriting calls the function write in the background whenever the progress has changed, and again if that function
+// returns true. The returned function stops the calls, and returns once the last call has ended.
 func (w *watcher) keepWriting(write func() (retry bool)) (stop func()) {
 	running, cancel := context.WithCancel(context.Background())
 	var writing sync.WaitGroup
@@ -96,8 +96,9 @@ func (w *watcher) progress(exact bool) approval.Progress {
 	return approval.Progress{Resources: maps.Clone(w.steps), Exact: exact}
 }
 
-// Watch sets up the command c so that its progress is recorded, if it changes resources. Call end once c has run, and
-// its lock and its state have been dealt with. stored is true if the backend has the last state that c wrote.
+// Watch sets up the command c so that its progress is recorded, if it changes resources. Call the returned function
+// once c has run, and its lock and its state have been dealt with. Its argument stored is true if the backend has the
+// last state that c wrote.
 func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step.Outcome, succeeded, stored bool)) {
 	if c.Name == step.Apply && t.unread != nil {
 		t.warnOfUnrecorded(t.unread)

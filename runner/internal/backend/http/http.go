@@ -94,8 +94,8 @@ func (b *Backend) WaitFree(ctx context.Context) (wait lock.Wait, err error) {
 
 func (b *Backend) Release(ctx context.Context, id string, _ backend.UnlockFunc) (lock.Unlock, error) {
 	s := b.Settings
-	// Init has recorded the missing settings by now. It takes no lock with this backend, so no lock is released before
-	// it.
+	// Init has recorded the missing settings by now. Init takes no lock with this backend, so Release is never called
+	// before init.
 	if s.Incomplete {
 		s = backend.Configured(b.Configured)
 		maps.Copy(s.Values, b.Settings.Values)

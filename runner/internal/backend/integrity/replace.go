@@ -60,8 +60,8 @@ func (s *Store) copyAside(ctx context.Context, part int, name string) (metav1.Ob
 	return secret.ObjectMeta, err
 }
 
-// overwrite writes a compressed state into the chunks, and deletes the surplus ones. old has the versions that were
-// backed up. A write or a delete fails if its chunk has changed since.
+// overwrite writes a compressed state into the chunks, and deletes the surplus chunks. The argument old has the
+// versions that were backed up. A write or a delete fails if its chunk has changed since.
 func (s *Store) overwrite(ctx context.Context, old map[int]metav1.ObjectMeta, compressed []byte) error {
 	put := func(part int, data []byte) (err error) {
 		secret := s.NewChunk(part, data)

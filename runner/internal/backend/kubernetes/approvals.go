@@ -51,7 +51,8 @@ func (s ledgerStore) Swap(ctx context.Context, version string, data []byte) (str
 	return s.secretStore.Swap(ctx, version, data)
 }
 
-// fromHistory returns a function that reads the state's history of runs, and extracts plan hashes from it with hashes.
+// fromHistory returns a function that reads the state's history of runs, and returns the plan hashes that the given
+// function extracts from it.
 func (b *Backend) fromHistory(hashes func(history.History) []string) func(context.Context) ([]string, error) {
 	return func(ctx context.Context) ([]string, error) {
 		secret, err := b.state.Get(ctx, history.SecretName(b.suffix))

@@ -54,8 +54,8 @@ func (b *Backend) Facts(ctx context.Context, run preflight.Run) (preflight.Facts
 	return f, classified(err)
 }
 
-// readUnclaimed returns the first Secret of the state, and whether the state is unclaimed: an empty one without the
-// stack's labels, as a mere reader leaves it. See [trust.IsUnclaimed].
+// readUnclaimed returns the first Secret of the state, and whether the state is unclaimed. An unclaimed state is empty
+// and lacks the stack's labels, as when only a reader of the state has created it. See [trust.IsUnclaimed].
 func (b *Backend) readUnclaimed(ctx context.Context, o naming.Object) (*kube.Secret, bool, error) {
 	first, err := b.state.Get(ctx, naming.StateSecret(b.suffix, 0))
 	if first == nil {

@@ -23,7 +23,8 @@ type Handover struct {
 // Handover returns the store for a run of this Job.
 func (b *Backend) Handover(job, uid string) Handover { return Handover{b, job, uid} }
 
-// Get returns what an earlier pod of the Job has recorded, or nil if there was none, or if it has ended undisturbed.
+// Get returns what an earlier pod of the Job has recorded. It returns nil if there was no earlier pod, or if that pod
+// has removed its record because it ended undisturbed.
 func (h Handover) Get(ctx context.Context) (*handover.Facts, error) {
 	name := handover.SecretName(h.job)
 	secret, err := h.backend.secrets.Get(ctx, name, metav1.GetOptions{})

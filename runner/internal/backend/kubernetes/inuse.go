@@ -10,8 +10,8 @@ import (
 )
 
 // IsSeenInUse reports whether the state may have resources, has a pending journal, or is a pointer to another backend.
-// It returns false if this account may not read the state, since a runtime with the same account could not use it
-// either.
+// It returns false if this account may not read the state, since a runtime with the same account could not use the
+// state either.
 func (b *Backend) IsSeenInUse(ctx context.Context) (bool, error) {
 	place, err := b.Place(ctx)
 	if failure.ReasonOf(err) == result.ReasonRBAC {

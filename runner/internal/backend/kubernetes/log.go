@@ -43,7 +43,7 @@ func (b *Backend) Log(run history.Run) func(context.Context, history.Log) error 
 	}
 }
 
-// deleteLogs lists the state's stored logs, and deletes the ones whose names choose returns.
+// deleteLogs lists the state's stored logs, and deletes the logs whose names the function choose returns.
 func (b *Backend) deleteLogs(ctx context.Context, choose func([]metav1.ObjectMeta) []string) (deleted []string, _ error) {
 	list, err := b.secrets.ListMetadata(ctx, metav1.ListOptions{LabelSelector: history.LabelLog + "=" + b.suffix})
 	if err != nil {

@@ -48,8 +48,8 @@ func (b *Backend) Place(ctx context.Context) (p Place, err error) {
 	return p, err
 }
 
-// contentOf examines the first Secret of a state, which may be nil. nonEmpty is true if it holds a state that may have
-// resources or outputs. isPointer is true if it only points to another backend.
+// contentOf examines the first Secret of a state, which may be nil. nonEmpty is true if the Secret holds a state that
+// may have resources or outputs. isPointer is true if the Secret only points to another backend.
 func (b *Backend) contentOf(secret *kube.Secret) (nonEmpty, isPointer bool) {
 	if secret == nil || secret.Data[state.DataKey] == nil {
 		return false, false
@@ -60,9 +60,11 @@ func (b *Backend) contentOf(secret *kube.Secret) (nonEmpty, isPointer bool) {
 	return !isPointer && (err != nil || sum.Resources+len(sum.Outputs) > 0), isPointer
 }
 
-// CheckNeverPointed is called if the chosen workspace does not exist, with that error as missing. It returns an error
-// if the pointer nevertheless records this workspace's location. Early releases of the runner wrote such a pointer
-// while they used the workspace that init had selected instead, so creating the workspace now would start from an empty
+// CheckNeverPointed is called if the chosen workspace does not exist, and gets that error in the argument missing. It
+// returns an error if the pointer nevertheless records this workspace's location.
+//
+// Early releases of the runner recorded the location of a missing workspace, while they in fact used the workspace that
+// init had selected instead. If the user created the missing workspace now, the next run would start from an empty
 // state.
 func (b *Backend) CheckNeverPointed(p Place, location string, missing error) error {
 	if !p.pointer || p.secret.Annotations[naming.AnnotationLocation] != location {
@@ -72,9 +74,9 @@ func (b *Backend) CheckNeverPointed(p Place, location string, missing error) err
 		"run `%s`, and then plan without --workspace", missing, b.stateCommand("forget"))
 }
 
-// CheckOwn returns an error if the run must not use the state at location, in the root module's own backend of type
-// kind. That is so if the stack has a state in Secrets, or if earlier runs have used another location. In both cases
-// everything could be created again. location is empty if it is not known yet.
+// CheckOwn returns an error if the run must not use the state at this location, in the root module's own backend of
+// this type. That is so if the stack has a state in Secrets, or if earlier runs have used another location. In both
+// cases everything could be created again. The location is empty if it is not known yet.
 func (b *Backend) CheckOwn(p Place, kind, location string) error {
 	if p.Inhabited {
 		return failure.Usagef("root declares backend %q, but this object has its state in Secrets: everything would be created again; "+

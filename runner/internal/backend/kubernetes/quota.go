@@ -69,8 +69,9 @@ func (b *Backend) createUnderQuota(ctx context.Context, secret *kube.Secret) (*k
 	return created, err
 }
 
-// makeRoom deletes the state's old logs and backups, unless this run has already done so without an error. It returns
-// the time at which this run last deleted something, or the zero time. refused is the Secret that needs the room.
+// makeRoom deletes the state's old logs and backups, if [Backend.AllowMakingRoom] has allowed that, and this run has
+// not already done so without an error. It returns the time at which this run last deleted something, or the zero time.
+// The argument refused names the Secret that needs the room.
 func (b *Backend) makeRoom(ctx context.Context, refused string) (time.Time, error) {
 	r := &b.room
 	r.mu.Lock()

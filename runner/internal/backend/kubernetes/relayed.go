@@ -28,14 +28,14 @@ type Relayed struct {
 	*Backend
 	splits bool                 // the runtime reads a state of several Secrets
 	known  map[int]*kube.Secret // the chunks as they were last read or written
-	// Digests of the writes that have failed since the last success; any may have arrived.
+	// unsure has digests of the writes that have failed since the last success. Any of those writes may have arrived.
 	unsure    [][sha256.Size]byte
 	lockID    string // the ID of the runtime's lock
 	overtaken error  // set once another run has written the state; every save then returns it
 }
 
-// Relayed returns the storage behind a relay, the state server inside the runner. splits is [backend.CanChunk] for the
-// runtime.
+// Relayed returns the storage behind a relay, the state server inside the runner. The argument splits is
+// [backend.CanChunk] for the runtime.
 func (b *Backend) Relayed(splits bool) *Relayed {
 	return &Relayed{Backend: b, splits: splits, known: map[int]*kube.Secret{}}
 }
@@ -96,9 +96,9 @@ func (r *Relayed) Save(ctx context.Context, compressed []byte) error {
 	return classified(chunked.Write(chunks, maps.Keys(r.known), put, remove))
 }
 
-// saveChunk updates a chunk on top of its last known resourceVersion, and reads the Secret again only if that may be
-// outdated. Since every write names a version, [Backend.Fence] can block one that is still on its way when the pod
-// dies.
+// saveChunk updates a chunk on top of its last known resourceVersion, and reads the Secret again only if that version
+// may be outdated. Since every write names a version, [Backend.Fence] can block a write that is still on its way when
+// the pod dies.
 func (r *Relayed) saveChunk(ctx context.Context, part int, data []byte) (err error) {
 	var written *kube.Secret
 	if r.unsure == nil {
@@ -166,7 +166,8 @@ func holds(chunk *kube.Secret, data []byte) bool {
 	return chunk != nil && bytes.Equal(chunk.Data[state.DataKey], data)
 }
 
-// write creates or updates a chunk. current is the existing Secret, or nil. Its metadata and its other keys are kept.
+// write creates or updates a chunk. The argument current is the existing Secret, or nil. Its metadata and its other
+// keys are kept.
 func (r *Relayed) write(ctx context.Context, part int, current *kube.Secret, data []byte) (*kube.Secret, error) {
 	if current == nil {
 		return r.createVital(ctx, r.state.NewChunk(part, data))

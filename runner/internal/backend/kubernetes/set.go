@@ -14,8 +14,8 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// loadSet joins the Secrets of a copy of a state, up to limit or the first that is missing. The error
-// matches fs.ErrNotExist if there is none.
+// loadSet joins the Secrets of a copy of a state, given the name of the first. It stops at the limit, or at the first
+// Secret that is missing. The error matches fs.ErrNotExist if there is no Secret at all.
 func (b *Backend) loadSet(ctx context.Context, first string, limit int) (compressed []byte, parts int, err error) {
 	for ; parts < limit; parts++ {
 		data, err := b.chunk(ctx, naming.Part(first, parts))

@@ -17,7 +17,7 @@ import (
 )
 
 // Snapshot returns the state as the runtime has written it, whoever holds its lock, or nil if there is none. It returns
-// an error for one that is damaged, or that the backups show to be lost or replaced. It only reads.
+// an error for a state that is damaged, or that the backups show to be lost or replaced. It only reads.
 func (b *Backend) Snapshot(ctx context.Context) ([]byte, error) {
 	switch facts, err := b.factsByLabels(ctx); {
 	case facts.Lost != nil:
@@ -41,7 +41,7 @@ func (b *Backend) Snapshot(ctx context.Context) ([]byte, error) {
 }
 
 // factsByLabels returns the [preflight.Facts] for a plan of the stack that the backend's labels name. It returns zero
-// facts if the labels name no stack, since such a state has no backups to compare it with.
+// facts if the labels name no stack, since a state without a stack has no backups to compare it with.
 func (b *Backend) factsByLabels(ctx context.Context) (preflight.Facts, error) {
 	// The history's annotations have the stack's name, if that is too long for a label.
 	runs, err := b.metadata(ctx, history.SecretName(b.suffix))

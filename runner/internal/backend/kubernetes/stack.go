@@ -23,8 +23,8 @@ func (b *Backend) CheckName(ctx context.Context, stack *backend.Stack) (isNew bo
 }
 
 // checkNamesakes returns an error if the stack has no state yet, while another state in the namespace has the same
-// name. The user may have meant that one, and the run would create everything again. An empty state of the stack counts
-// as none, because a mere plan leaves one.
+// name. The user may have meant the other state, and the run would create everything again. An empty state of the stack
+// counts as none, because a mere plan leaves an empty state.
 func (b *Backend) checkNamesakes(ctx context.Context, stack *backend.Stack, suffixes []string) error {
 	i := slices.IndexFunc(suffixes, func(suffix string) bool { return suffix != b.suffix })
 	if i < 0 {

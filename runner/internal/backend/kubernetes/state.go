@@ -121,8 +121,9 @@ func (b *Backend) Replace(ctx context.Context, compressed []byte) ([]string, err
 	return kept, classified(err)
 }
 
-// Reserve creates placeholder chunks until the state has this many. Call it after [Backend.Inspect]. Each placeholder
-// has one byte, because a runtime takes a chunk without data to mean that there is no state.
+// Reserve creates placeholder chunks until the state has this many. Call it after [Backend.Inspect]. It does nothing if
+// there is no state yet, and fails if the lock is held. Each placeholder has one byte, because a runtime takes a chunk
+// without data to mean that there is no state.
 func (b *Backend) Reserve(ctx context.Context, chunks int) error {
 	scan := b.state.Last()
 	if scan == nil || scan.Used == 0 || scan.Used >= chunks {

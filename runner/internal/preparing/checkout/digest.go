@@ -16,8 +16,8 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// Digest returns a hash of the files in a fresh checkout that may matter to the root module in its folder sub. tree is
-// the checkout's top folder.
+// Digest returns a hash of the files in a fresh checkout that may matter to the root module. The argument tree is the
+// checkout's top folder, and sub is the root module's folder within it.
 //
 // It leaves out only the folders of other modules that no string and no symbolic link of this root module leads to. It
 // leaves out nothing if a module may be called from the same remote, or may read any file outside the root module.

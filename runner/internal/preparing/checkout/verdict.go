@@ -46,7 +46,8 @@ var verdicts = map[gitsource.Cause]struct {
 // maxQuote is how many bytes of git's message an error quotes.
 const maxQuote = 600
 
-// explain returns the failure, with advice, for a git command that has failed and printed the text said.
+// explain returns the failure, with advice, for a git command that has failed. The argument said is what git has
+// printed.
 func explain(source gitsource.Source, command string, exit runtime.Exit, said string) *failure.Error {
 	reason, advice := result.ReasonConfig, fmt.Errorf("git %s ended with %d", command, exit.Code)
 	if v, known := verdicts[gitsource.CauseOf(said)]; known {

@@ -21,8 +21,8 @@ import (
 	"github.com/captf/captf-runner/runner/redact"
 )
 
-// WriteCLIConfig writes the CLI configuration for all steps. It reports whether the providers come
-// from mirror, which may be empty.
+// WriteCLIConfig writes the CLI configuration for all steps. It reports whether the providers come from the given
+// mirror, which may be empty.
 func (r *Root) WriteCLIConfig(ctx context.Context, mirror string) (mirrored bool, err error) {
 	config := []byte("disable_checkpoint = true")
 	if r.CLIConfig != "" {
@@ -96,8 +96,8 @@ var position = lazyregexp.New(`\b[Aa]t (\d+):\d+`)
 
 const installation = "provider_installation"
 
-// withMirror makes the mirror, unless it is empty, the only source of providers in a CLI
-// configuration. One that names its own sources stays as it is: the runtimes allow one such block.
+// withMirror makes the mirror, unless it is empty, the only source of providers in a CLI configuration. A configuration
+// that names its own sources stays as it is, because the runtimes allow only one provider_installation block.
 func withMirror(config []byte, mirror string) (_ []byte, added bool, _ error) {
 	if bytes.HasPrefix(bytes.TrimSpace(config), []byte("{")) {
 		return withMirrorJSON(config, mirror)

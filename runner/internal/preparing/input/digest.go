@@ -115,8 +115,8 @@ func (r *Root) ConfigDigest(salt string) string {
 	return fmt.Sprintf("%x", hash.Sum(nil)[:16])
 }
 
-// hashFiles writes to hash a line for each file of the root module and its modules for whose name counts is true. sum
-// returns the digest of a file.
+// hashFiles writes a line to the hash for each file of the root module and its modules whose name the function counts
+// accepts. It skips the files that a recovery generates. The function sum returns the digest of a file.
 func (r *Root) hashFiles(hash io.Writer, counts func(name string) bool, sum func(path string) []byte) {
 	dirs := r.moduleDirs()
 	for _, call := range slices.Sorted(maps.Keys(dirs)) {

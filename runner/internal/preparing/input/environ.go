@@ -59,8 +59,8 @@ func forChildren(path string) string {
 	return path
 }
 
-// warnDropped logs the environment variables that the runtime does not get. It adds a warning of its own for each one
-// that was probably meant for the runtime.
+// warnDropped logs the environment variables that the runtime does not get. It adds a separate warning for each
+// variable that was probably meant for the runtime.
 func warnDropped(log *slog.Logger, dropped []string, module *root.Module) {
 	if len(dropped) > 0 {
 		log.Warn("dropped environment variables that would change the run", "names", dropped)

@@ -19,9 +19,9 @@ import (
 const prefix = "module." + naming.ModuleCall + "."
 
 // CheckFit returns an error if a module is used as the root module although the state was made by calling it, or the
-// other way round. The resources would then be destroyed and created again under other addresses. It also objects to
-// files and blocks that the run would silently ignore, such as a terraform.tfstate. Call it after
-// [Root.InspectModules].
+// other way round. Without that check, the resources would be destroyed and created again under other addresses. It
+// also objects to files and blocks that the run would silently ignore, such as a terraform.tfstate: with an error if
+// the state is empty, and otherwise with a warning. Call it after [Root.InspectModules].
 func (r *Root) CheckFit(state tfstate.Managed) (err error) {
 	var own, called root.Outline
 	dir := r.tree[naming.ModuleCall]
@@ -55,7 +55,8 @@ func (r *Root) CheckFit(state tfstate.Managed) (err error) {
 func prefixed(address string) bool { return strings.HasPrefix(address, prefix) }
 
 // shifted returns a resource of the state that would be created again only because its address has gained or lost
-// [prefix], together with its new address. own is the root module, and called is the module that the prefix stands for.
+// [prefix], together with its new address. The argument own is the root module, and the argument called is the module
+// that the prefix stands for.
 func shifted(state []string, own, called root.Outline) (from, to string) {
 	mixed := slices.ContainsFunc(state, func(address string) bool { return prefixed(address) != prefixed(state[0]) })
 	if mixed || slices.ContainsFunc(own.Moved, func(address string) bool { return prefixed(address + ".") }) {

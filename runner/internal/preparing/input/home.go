@@ -109,8 +109,8 @@ func (r *Root) warnIfMissed(name, effect string) {
 	}
 }
 
-// onlyRealHome reports whether holds is true for the path name, which starts with ~, in the runner's home directory but
-// not in the runtime's.
+// onlyRealHome reports whether a path that starts with ~ passes the test holds in the runner's home directory, but not
+// in the runtime's.
 func (r *Root) onlyRealHome(holds func(path string) bool, name string) bool {
 	return isInHome(r.Environ, holds, name) && !isInHome(r.runtime.Env.Vars, holds, name)
 }

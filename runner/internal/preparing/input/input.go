@@ -58,8 +58,8 @@ func Read(ctx context.Context, from Sources, dir *workdir.Dir, con *console.Cons
 	return r, r.scan(ctx)
 }
 
-// Runtime writes the root module's variable files, and returns the runtime with its filtered environment. backend is
-// the type of the backend, and backendEnv has the variables that it needs.
+// Runtime writes the root module's variable files, and returns the runtime with its filtered environment. The argument
+// backend is the type of the backend, and backendEnv has the variables that the backend needs.
 func (r *Root) Runtime(backend string, backendEnv map[string]string) (*runtime.Runtime, error) {
 	if err := passenv.CheckBackend(r.PassEnv, backend); err != nil && backend != "" { // init explains a root whose backend cannot be read
 		return nil, failure.Usagef("--pass-env: %w", err)

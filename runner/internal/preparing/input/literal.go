@@ -18,8 +18,8 @@ import (
 var literalRead = lazyregexp.New(`\b(?:file\w*|templatefile)\(\s*\\?"(?:\$\{\s*path\.(\w+)\s*\})?([^"$\\\n]+)\\?"`)
 
 // FilesDigest returns a hash of the files that the root module and its modules read by a literal path, as in
-// file("init.sh"), or "" if there are none. [Root.Digest] lacks most of those files. It cannot be extended, because
-// journals of earlier releases have recorded it.
+// file("init.sh"), or "" if there are none. [Root.Digest] lacks most of those files, and cannot be extended to cover
+// them, because journals of earlier releases have recorded its results.
 func (r *Root) FilesDigest(salt string) string {
 	var lines []string
 	dirs := r.moduleDirs()

@@ -13,8 +13,9 @@ import (
 const minRoom = 4 << 30
 
 // collectorSettings returns GOGC and GOMEMLIMIT values that make the runtime and its providers collect garbage less
-// often. A large provider spends much of its start on that. GOMEMLIMIT, at half of the available memory room, holds
-// back a process with a large heap. It returns nil if room is small, or if the user has set either variable.
+// often. A large provider spends much of its start on that. The argument room is the available memory in bytes.
+// GOMEMLIMIT, at half of that, holds back a process with a large heap. It returns nil if there is less than [minRoom],
+// or if the user has set either variable.
 func collectorSettings(environ []string, room int64) map[string]string {
 	if room < minRoom || Getenv(environ, "GOGC") != "" || Getenv(environ, "GOMEMLIMIT") != "" {
 		return nil
@@ -22,8 +23,8 @@ func collectorSettings(environ []string, room int64) map[string]string {
 	return map[string]string{"GOGC": "400", "GOMEMLIMIT": strconv.FormatInt(room/2, 10)}
 }
 
-// memoryRoom returns the least of the machine's available memory and the limits of this process's
-// cgroups, in bytes. It is 0 unless system has the files of Linux.
+// memoryRoom returns the least of the machine's available memory and the limits of this process's cgroups, in bytes. It
+// is 0 unless the given file system has the files of Linux.
 func memoryRoom(system fs.FS) (room int64) {
 	read := func(name ...string) string {
 		data, _ := fs.ReadFile(system, path.Join(name...))

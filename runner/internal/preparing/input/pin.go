@@ -17,8 +17,9 @@ import (
 
 var providerVersion = lazyregexp.New(`^[^\s/="]+/[\w-]+/[\w-]+=\d[\w.+-]*$`)
 
-// PinProviders adds the SOURCE=VERSION pairs of --provider-version to the root's lock file, unless that has
-// the provider already. mirror is the only source of providers if mirrored is true.
+// PinProviders adds the SOURCE=VERSION pairs of --provider-version to the root module's lock file, unless that file has
+// the provider already. The argument mirrored is true if the given mirror is the only source of providers. A version
+// that the mirror lacks is then not pinned.
 func (r *Root) PinProviders(pairs []string, mirror string, mirrored bool) error {
 	locked := r.dir.Providers()
 	r.pins = map[string]string{}

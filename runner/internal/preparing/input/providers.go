@@ -13,8 +13,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// FindMirror returns the provider mirror in dir, or "" if there is none. The default path may be missing; one
-// that the user gave may not.
+// FindMirror returns the provider mirror in dir, or "" if there is none. The default path may be missing, but a path
+// that the user has given has to exist.
 func FindMirror(dir string) (string, error) {
 	info, err := os.Stat(dir)
 	named := dir != naming.ProvidersPath

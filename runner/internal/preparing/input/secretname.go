@@ -24,8 +24,9 @@ var (
 	prepositions = strings.Fields("by per for of")
 )
 
-// secretName reports whether the name of a root's variable makes its value a secret. A reviewer has to see
-// private_subnets and authorized_networks. Any name that is not known to be ordinary stays secret.
+// secretName reports whether the name of a root module's variable makes its value a secret. It starts from
+// [redact.SecretVariable], but lets a reviewer see variables such as private_subnets and authorized_networks. A name
+// that looks secret stays secret unless it is known to be ordinary.
 func secretName(name string) bool {
 	if !redact.SecretVariable(name) {
 		return false

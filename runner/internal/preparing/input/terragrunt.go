@@ -11,9 +11,9 @@ import (
 // TerragruntUse says what a run does with a root, as far as a terragrunt.hcl beside it matters.
 type TerragruntUse struct {
 	Applies bool // it plans or applies the root
-	// Stored is true for a root module from an archive or a Secret. Problems with Terragrunt's settings then only warn:
-	// the copy may lack the files that they include, and nobody can remove a file from the stored root module of an
-	// earlier apply.
+	// Stored is true for a root module from an archive or a Secret. Problems with Terragrunt's settings then only warn.
+	// The stored copy may lack the files that the settings include, and nobody can remove a file from the stored root
+	// module of an earlier apply.
 	Stored bool
 	// MayStartEmpty is true if a launcher has stored the root, and so has checked the state.
 	MayStartEmpty bool

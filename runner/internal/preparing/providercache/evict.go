@@ -11,8 +11,8 @@ import (
 )
 
 // Evict removes the cache entries that were offered to init and no longer match their checksum, and returns their
-// names. If there are any, init must run again, and then downloads them. failure is the error that init has printed, or
-// "".
+// names. If there are any, init must run again, and then downloads them. The argument failure is the error that init
+// has printed, or "".
 //
 // A provider may have gigabytes, so Evict verifies only the suspect entries: those that init's error names, and those
 // whose checksum is missing from the lock file after init.

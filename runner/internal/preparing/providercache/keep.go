@@ -56,7 +56,8 @@ func (c *Cache) keep(ctx context.Context, id packageID) error {
 	return nil
 }
 
-// publish makes draft the entry, unless another run was first with the same package.
+// publish renames a finished draft folder to the cache entry. It is no error if another run has published the same
+// package first.
 func publish(draft, entry, hash string) error {
 	err := writeSynced(filepath.Join(draft, hashFile), 0o644, func(w io.Writer) error {
 		_, err := io.WriteString(w, hash)
@@ -97,8 +98,8 @@ func copyPackage(ctx context.Context, to, from string) (string, error) {
 	})
 }
 
-// checksum returns the h1: checksum of the package in the folder from. That is a SHA-256 of the lines that sha256sum
-// prints for its files, in the order of their names. sumOf returns the SHA-256 of one file.
+// checksum returns the h1: checksum of the package in a folder. That is a SHA-256 of the lines that sha256sum prints
+// for its files, in the order of their names. sumOf returns the SHA-256 of one file.
 func checksum(from string, sumOf func(name string) ([]byte, error)) (string, error) {
 	var names []string
 	err := fs.WalkDir(os.DirFS(from), ".", func(name string, d fs.DirEntry, err error) error {

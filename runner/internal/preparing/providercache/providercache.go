@@ -43,8 +43,8 @@ type Cache struct {
 	damaged []packageID // not to be offered, even if the cache is read-only
 }
 
-// Open returns the cache at path for a run whose root is in place. sources is any text that says where
-// its providers come from. Runs share entries only if that is the same, so none gets a version or a
+// Open returns the cache at path for a run whose root module is in place. The argument sources is any text that says
+// where the run's providers come from. Runs share entries only if that text is the same, so no run gets a version or a
 // build that its own sources do not have.
 func Open(path, sources string, dir *workdir.Dir) *Cache {
 	return &Cache{path: path, shelf: filepath.Join(path, digest(sources)), dir: dir, lock: readLockFile(dir.LockFile())}

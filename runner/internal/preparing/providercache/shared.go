@@ -17,8 +17,8 @@ type Shared struct {
 	steps *step.Runner
 }
 
-// Use lets init take providers from the cache at path, unless that is empty. mirrored says that they
-// all come from mirror.
+// Use lets init take providers from the cache at path, unless the path is empty. The argument mirrored is true if all
+// providers come from the given mirror. Use then only warns that the cache is not used.
 func Use(path, mirror string, mirrored bool, root *input.Root, dir *workdir.Dir, steps *step.Runner) (Shared, error) {
 	if path == "" {
 		return Shared{}, nil

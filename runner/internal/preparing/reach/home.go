@@ -26,8 +26,8 @@ type Home struct {
 }
 
 // AddModule adds the paths that the module in dir names. It skips files that it cannot read or parse, which the runtime
-// reports. given maps each variable that has a value to the strings and numbers in that value. The defaults of those
-// variables are skipped too.
+// reports. The argument given maps each variable that has a value to the strings and numbers in that value. The
+// defaults of those variables are skipped too.
 func (h *Home) AddModule(dir string, given map[string][]string) {
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {

@@ -16,8 +16,9 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// Unbounded reports whether the module in dir may read any file around the root in rootDir: it names a folder
-// that contains the root, or builds a path with dirname or abspath. Both paths are absolute, without links.
+// Unbounded reports whether the module in dir may read any file outside the root module, which is in rootDir. That is
+// so if the module names a folder that contains the root module or the module itself, or builds a path with dirname or
+// abspath. Both paths are absolute, without links.
 func Unbounded(dir, rootDir string) (bool, error) {
 	named, err := Ancestors(dir, rootDir)
 	if err != nil || len(named) > 0 {

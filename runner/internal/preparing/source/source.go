@@ -149,7 +149,8 @@ func (s *Source) enter(sub string) error {
 	if err := s.checkRoot(s.Dir.Root); err != nil {
 		return err
 	}
-	// Remove an errored.tfstate from a manual run. If a step failed, it would be pushed over the true state.
+	// Remove an errored.tfstate from a manual run. If it stayed and a step failed, it would be pushed over the true
+	// state.
 	_ = os.Remove(s.Dir.Errored())
 	return nil
 }

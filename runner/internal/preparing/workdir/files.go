@@ -46,7 +46,7 @@ func List(dir, prefix, suffix string) ([]string, error) {
 	return found, nil
 }
 
-// Flock locks a file. It returns busy if someone else has locked it.
+// Flock locks a file. If someone else has locked it, Flock returns the error that it was given.
 func Flock(path string, busy error) (*os.File, error) {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {

@@ -16,7 +16,8 @@ const generatedPrefix = "captf_recovery_"
 // IsGenerated reports whether a file name is that of a temporary file which a recovery adds to a module.
 func IsGenerated(name string) bool { return strings.HasPrefix(name, generatedPrefix) }
 
-// Generate adds a temporary file to the root module, for one command of a recovery. Call remove afterwards.
+// Generate adds a temporary file to the root module, for one command of a recovery. Call the returned function
+// afterwards, to remove the file.
 func (d *Dir) Generate(name string, content []byte) (remove func(), err error) {
 	path := filepath.Join(d.Root, generatedPrefix+name)
 	remove = func() { _ = os.Remove(path) } // the next run makes the root anew

@@ -43,8 +43,8 @@ func (d *Dir) unsavedStates() ([]string, error) {
 	return append(found, kept...), err
 }
 
-// DropErrored removes the errored.tfstate files from a tree that was just fetched from elsewhere. The next run would
-// take them for unsaved states of this run, and push them.
+// DropErrored removes the errored.tfstate files from a tree that was just fetched from elsewhere. If they stayed, the
+// next run would take them for unsaved states of this run, and push them.
 func (d *Dir) DropErrored() error {
 	found, err := d.erroredStates()
 	for _, path := range found {

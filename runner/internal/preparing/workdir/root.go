@@ -14,9 +14,9 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// CopyConfig copies a root module that a launcher has generated from the folder from. It skips hidden files, such as
+// CopyConfig copies a root module that a launcher has generated from the given folder. It skips hidden files, such as
 // those in which a mounted Secret keeps its versions. It also skips an errored.tfstate that a manual run has left
-// there: if a step failed, that state would be pushed over the true one.
+// there. If that file were copied and a step failed, its state would be pushed over the true one.
 func (d *Dir) CopyConfig(from string) error {
 	entries, err := os.ReadDir(from)
 	if err != nil {

@@ -14,9 +14,10 @@ const standInMark = "# captf-runner uses this file in place of the root's own du
 
 var hashes = lazyregexp.New(`(?m)^\s*hashes\s*=\s*\[[^]]*\]`)
 
-// TrustProviders replaces the dependency lock file with one that has no hashes, until restore is called. The commands
-// after init then do not verify the providers again. Verifying a large provider takes longer than the command itself,
-// and a recovery has many commands. If the file cannot be replaced, they verify as usual.
+// TrustProviders replaces the dependency lock file with one that has no hashes, until the returned function is called.
+// The commands after init then do not verify the providers again. Verifying a large provider takes longer than the
+// command itself, and a recovery has many commands. If the file cannot be replaced, the commands verify the providers
+// as usual.
 func (d *Dir) TrustProviders() (restore func()) {
 	own := filepath.Join(d.Path, "own"+root.LockFile)
 	text, err := os.ReadFile(d.LockFile())

@@ -27,7 +27,8 @@ func Called(work *workdir.Dir) error {
 			continue
 		}
 		twin := filepath.Join(work.Called(call), module)
-		if isKept, _ := workdir.Exists(twin); !isKept { // a debugging run keeps it, with its edits
+		// the copy exists already if captf debug has kept it, with a person's edits
+		if isKept, _ := workdir.Exists(twin); !isKept {
 			copied, err := Copy(module, work.Called(call))
 			if err != nil {
 				return err

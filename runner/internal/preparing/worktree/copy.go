@@ -10,7 +10,7 @@ import (
 // Copied is a copy of a module for one run. Changes in it are not written back to the module.
 type Copied struct{ worktree }
 
-// Copy copies a module into the folder tree, under the module's whole path, so that its ../ paths still work.
+// Copy copies a module into the given folder, under the module's whole path, so that its ../ paths still work.
 func Copy(module, tree string) (*Copied, error) {
 	c := &Copied{worktree{Tree: tree, detached: true}}
 	return c, c.make(module)

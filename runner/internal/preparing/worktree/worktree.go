@@ -132,8 +132,8 @@ func (m worktree) list(tree, dir string) (paths []string, err error) {
 	return paths, err
 }
 
-// fill makes the twins of the paths in queue and of everything below them, level by level. It calls visit for each
-// regular file.
+// fill makes the twins (see [worktree]) of the queued paths and of everything below them, level by level. It calls the
+// function visit for each regular file.
 func (m worktree) fill(queue []string, visit func(path string)) error {
 	work, _ := os.Stat(filepath.Dir(m.Tree))
 	tree, _ := os.Stat(m.Tree) // a module inside the working directory may name it

@@ -23,9 +23,12 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// WriteBack copies the changes that a run has made in its mirror back to the module. It can be killed and repeated.
-// With killed, for the mirror of a killed run, it removes no originals, since anybody may have deleted files from the
-// mirror in the meantime. If the module is read-only, as in an image, it only warns.
+// WriteBack copies the changes that a run has made in its mirror back to the module. It can be killed and repeated. If
+// the module is read-only, as in an image, it only warns.
+//
+// A file that is gone from the mirror is removed from the module too. But no file is removed if a configuration file of
+// the module is gone, or if the argument killed is true. The mirror is then that of a killed run, and anybody may have
+// deleted files from it in the meantime.
 func WriteBack(work *workdir.Dir, killed bool, log *slog.Logger) error {
 	m, err := readWorktree(work)
 	if m == nil {
@@ -82,8 +85,8 @@ func (m worktree) isConfig(path string) bool {
 	return filepath.Dir(path) == m.Module && root.IsConfig(filepath.Base(path))
 }
 
-// changes returns the originals whose twins are new or changed, and those whose twins are gone. A
-// directory comes before what is in it.
+// changes compares the mirror with how it was made. It returns the paths in the module whose counterparts in the mirror
+// are new or changed, and the paths whose counterparts are gone. A directory comes before what is in it.
 func (m worktree) changes() (changed, removed []string, err error) {
 	missing := maps.Clone(m.Twins)
 	for dirs := home.Upwards(m.Module); len(dirs) > 0; dirs = dirs[1:] {
@@ -111,8 +114,8 @@ func (m worktree) changes() (changed, removed []string, err error) {
 	return changed, slices.Sorted(maps.Keys(missing)), nil
 }
 
-// apply removes the originals in removed, and writes back those in changed. It calls done with the result for each
-// path.
+// apply removes the originals that are listed as removed, and writes back those that are listed as changed. It calls
+// the function done with the result for each path.
 func (m worktree) apply(changed, removed []string, done func(path string, err error)) {
 	for _, path := range changed {
 		if target, moved := m.movedLink(path); moved { // keep the original that the link points to
@@ -136,8 +139,9 @@ func (m worktree) aside(original string) string {
 	return filepath.Join(workdir.At(filepath.Dir(m.Tree)).Removed(), original)
 }
 
-// discard removes an original whose twin is gone: an empty directory, or a file that nobody has written since the
-// mirror was made. It only infers that the run has deleted the file, so it moves the file aside and does not delete it.
+// discard removes a file or directory of the module whose counterpart in the mirror is gone. It removes only an empty
+// directory, or a file that nobody has written since the mirror was made. It only infers that the run has deleted the
+// file, so it moves the file aside and does not delete it.
 func (m worktree) discard(original string) error {
 	info, err := os.Lstat(original)
 	if err != nil {
@@ -154,16 +158,16 @@ func (m worktree) discard(original string) error {
 	return move(original, m.aside(original), info)
 }
 
-// movedLink reports whether the twin of path is one of the worktree's own symbolic links, which the run
-// has moved or copied there.
+// movedLink reports whether the mirror has one of its own symbolic links in place of this path, because the run has
+// moved or copied the link there.
 func (m worktree) movedLink(path string) (target string, moved bool) {
 	target, _ = os.Readlink(m.twin(path))
 	_, moved = m.Twins[target]
 	return target, moved
 }
 
-// bringBack moves a changed twin to its original. If both have changed, the later one wins. One of the mirror's own
-// symbolic links never replaces an existing original.
+// bringBack moves a changed file from the mirror over its original. If both have changed, the later change wins. One of
+// the mirror's own symbolic links never replaces an existing original.
 func (m worktree) bringBack(original string) error {
 	info, err := os.Lstat(m.twin(original))
 	if err != nil {
@@ -193,8 +197,8 @@ func move(from, to string, info fs.FileInfo) error {
 	return err
 }
 
-// copyOver replaces to with a copy of a file or a link. A file is on the disk when it returns, so the
-// original may go.
+// copyOver copies a file or a link over another path. A copied file is on the disk when copyOver returns, so the source
+// may then be removed.
 func copyOver(from, to string, info fs.FileInfo) error {
 	if target, err := os.Readlink(from); err == nil {
 		link := to + "." + rand.Text()

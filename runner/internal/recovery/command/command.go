@@ -19,9 +19,9 @@ import (
 type Runtime interface {
 	// Run runs a command that may take the lock, such as a plan or an apply.
 	Run(context.Context, step.Command) (step.Outcome, error)
-	// Read runs a command that changes nothing, and streams its output to read.
+	// Read runs a command that changes nothing, and streams its output to the function read.
 	Read(ctx context.Context, c step.Reading, read func(io.Reader) error) error
-	// Show returns all of a saved plan, and leaves its JSON in the file document.
+	// Show returns the whole saved plan, and leaves its JSON in a file at the path document.
 	Show(ctx context.Context, file, document string) (*tfjson.Plan, error)
 	// Pull returns the state, which is empty if there is none.
 	Pull(context.Context) ([]byte, runtime.Exit, error)

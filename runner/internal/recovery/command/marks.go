@@ -11,7 +11,7 @@ import (
 
 // readMarks returns the sensitive paths of each change in a saved plan, by address, or nil if the plan is encrypted. It
 // reads the plan's protobuf, because `show -json` is not enough: it does not tell a map key from an attribute, and it
-// omits a sensitive path inside another. A state that lacks such a path makes the runtime plan an update.
+// omits a sensitive path inside another. If the state lacks one of the sensitive paths, the runtime plans an update.
 func readMarks(file string) map[string][]string {
 	archive, err := zip.OpenReader(file)
 	if err != nil {

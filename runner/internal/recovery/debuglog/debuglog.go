@@ -42,8 +42,9 @@ type chunk struct {
 	afterGap bool
 }
 
-// Open starts to pass the log to r, and a whole copy to file. The runtime never waits for r: what r is too
-// slow for is dropped. The log is reached through a symbolic link, which Open makes at the path link.
+// Open starts to pass the log to the reader, and a whole copy to the file. The runtime never waits for the reader: what
+// the reader is too slow for is dropped. The runtime reaches the log through a symbolic link, which Open creates at the
+// given path.
 func Open(link string, r Reader, file io.Writer) (*Log, error) {
 	master, terminal, err := openTerminal()
 	if err != nil {

@@ -74,12 +74,12 @@ func name(quoted string) string {
 	return strings.TrimSuffix(strings.TrimPrefix(text, "[root] "), " (expand)")
 }
 
-// Dependencies returns the resources that the one at this address depends on, also through others, as
-// a state records them: sorted, and without instance keys.
+// Dependencies returns the resources that the resource at this address depends on, directly or through others. They are
+// in the form in which a state records them: sorted, and without instance keys.
 func (g Graph) Dependencies(of string) []string { return g.ancestors(of).all }
 
-// ProviderDependencies returns the [Graph.Dependencies] of a resource whose values go into the configuration of a
-// provider.
+// ProviderDependencies returns those [Graph.Dependencies] of a resource whose values go into the configuration of a
+// provider that the resource depends on.
 func (g Graph) ProviderDependencies(of string) []string { return g.ancestors(of).ofProviders }
 
 func (g Graph) ancestors(of string) ancestors {
@@ -98,7 +98,7 @@ func (g Graph) above(kind map[string]bool, start ...string) []string {
 }
 
 // DependenciesThrough returns the [Graph.Dependencies] of a resource that it reaches directly, or only through
-// resources for which passable is true.
+// resources that the function passable accepts.
 func (g Graph) DependenciesThrough(of string, passable func(resource string) bool) []string {
 	return g.walk(g.resources, []string{address.WithoutKeys(of)}, passable)
 }

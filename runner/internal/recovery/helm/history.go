@@ -46,8 +46,8 @@ func (u *Upgrade) Read(ctx context.Context, cluster Cluster) (err error) {
 }
 
 // CutOff describes the pending revision with which this upgrade, after being interrupted, has left its release locked.
-// If the runner cannot read the new revision, lock has only the release's name and namespace. mayBeLocked is false if
-// the revision has ended after all.
+// If the runner cannot read the new revision, the description has only the release's name and namespace. mayBeLocked is
+// false if the revision has ended after all.
 func (u Upgrade) CutOff(ctx context.Context, cluster Cluster) (lock cause.Object, mayBeLocked bool) {
 	before := u.Release
 	u.Release = provider.HelmRelease{Name: before.Name, Namespace: before.Namespace}
@@ -114,8 +114,8 @@ func readRevision(ctx context.Context, secrets kube.Secrets, name string, number
 	return secret, r, err
 }
 
-// Unlock marks the pending revision as failed, unless its Secret has changed since it was read. Call it only if
-// [Upgrade.WhyKeepLock] has no objection.
+// Unlock marks the pending revision as failed. It returns an error if the revision's Secret has changed since it was
+// read. Call it only if [Upgrade.WhyKeepLock] or [Upgrade.WhyKeepLockUnapproved] has no objection.
 func (u Upgrade) Unlock(ctx context.Context, cluster Cluster) error {
 	secret := u.history.secret
 	payload, err := markFailed(secret.Data[payloadKey])

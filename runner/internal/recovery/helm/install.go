@@ -37,8 +37,8 @@ func ReadInstall(ctx context.Context, cluster Cluster, root string, planned obje
 	return in
 }
 
-// chartName returns the name from the Chart.yaml of a local chart, whose folder may have any name. If chart is not such
-// a folder, it is returned unchanged.
+// chartName returns the name from the Chart.yaml of a local chart, whose folder may have any name. If the argument
+// chart is not a folder with a readable Chart.yaml, it is returned unchanged.
 func chartName(root, chart string) string {
 	file := filepath.Join(chart, "Chart.yaml")
 	if !filepath.IsAbs(file) {

@@ -51,15 +51,15 @@ func Upgrades(p *tfjson.Plan) (upgrades []Upgrade) {
 // IsLocked reports whether Helm refuses the upgrade, because an earlier operation has not ended.
 func (u Upgrade) IsLocked() bool { return strings.HasPrefix(u.Release.Status, "pending-") }
 
-// WhyKeepLock says why the pending revision must not be marked as failed, or returns "" if it may be. steps is what the
-// approved apply has done to the resource. It is a pure function.
+// WhyKeepLock says why the pending revision must not be marked as failed, or returns "" if it may be. The argument
+// steps is what the approved apply has done to the resource. It is a pure function.
 func (u Upgrade) WhyKeepLock(steps approval.Steps) string {
 	return u.whyKeepLock(u.Release.WasBegunBy(steps))
 }
 
-// WhyKeepLockUnapproved is like [Upgrade.WhyKeepLock], for an apply without an approval. Such an apply does not record
-// which revision its update started from. So the pending revision has to be the first one that began after the update
-// did.
+// WhyKeepLockUnapproved is like [Upgrade.WhyKeepLock], for an apply without an approval. An apply without an approval
+// does not record which revision its update started from. So the pending revision has to be the first one that began
+// after the update did.
 func (u Upgrade) WhyKeepLockUnapproved(update approval.Update) string {
 	// whyKeepLock objects to a nil history itself.
 	mayBeFirst := u.history == nil || u.history.previousBeganBefore(update.Began)

@@ -127,8 +127,8 @@ func (a Attributes) below(outer string) Attributes {
 	return values
 }
 
-// outermostMissing returns the shortest prefix of a path at or below which a has no value. It returns the path itself
-// if no shorter prefix qualifies.
+// outermostMissing returns the shortest prefix of a path at or below which the attributes have no value. It returns the
+// path itself if no shorter prefix qualifies.
 func (a Attributes) outermostMissing(path string) string {
 	for i, c := range path {
 		if c == '.' && !a.hasAny(path[:i]) {

@@ -36,7 +36,7 @@ type Change struct {
 	expressions   map[string]json.RawMessage // the expressions of the arguments that the root sets, by name
 	raw           json.RawMessage            // the change as the plan has it
 	settled       []string                   // the paths at which [Change.Mend] has left nothing to change
-	spared        bool                       // Mend has settled a path that would have forced a replacement
+	spared        bool                       // Mend has corrected a value that would have forced a replacement
 }
 
 // Provider is the configuration of a provider.

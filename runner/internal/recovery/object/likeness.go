@@ -37,7 +37,7 @@ func (c Change) Traits() Traits {
 	return readable.Traits()
 }
 
-// Shared returns the traits that both have.
+// Shared returns the traits that both sets have.
 func (t Traits) Shared(other Traits) Traits {
 	shared := maps.Clone(t)
 	maps.DeleteFunc(shared, func(one trait, _ bool) bool { return !other[one] })

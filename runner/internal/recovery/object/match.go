@@ -48,9 +48,13 @@ func (c Change) Identity() Attributes {
 	return identity
 }
 
-// Identified reports whether the plan knows all the configured arguments that identify the object. A place that the
-// provider picks may be unknown. So may the labels of a Kubernetes object, as those of a Job usually are, because the
-// object is found by its name. That exception does not apply to a Job that the cluster deletes after its TTL.
+// Identified reports whether the plan knows all the configured arguments that identify the object. These may be
+// unknown:
+//
+//   - A place, such as a region, that the provider picks.
+//   - The key_name of an aws_instance.
+//   - The labels of a Kubernetes object, as those of a Job usually are, because the object is found by its name. That
+//     does not apply to a Job that the cluster deletes after its TTL.
 func (c Change) Identified() bool {
 	needsTags := !provider.ImportsByName(c.Type, c.Unknown) || provider.RunsAndGoes(c.Type, c.After)
 	return !slices.ContainsFunc(c.Unknown, func(path string) bool {
@@ -148,8 +152,8 @@ func (c Change) hasUnknown(path string) bool {
 	return !c.isKnown(path) || slices.ContainsFunc(c.Unknown, func(unknown string) bool { return within(unknown, path) })
 }
 
-// Arguments returns the planned values of what the root sets. The plan of an import fills in the others
-// from the object.
+// Arguments returns the planned values of the arguments that the root module sets. It leaves out all other attributes,
+// which the plan of an import fills in from the object.
 func (c Change) Arguments() Attributes {
 	arguments := Attributes{}
 	for path, value := range c.After {
@@ -161,8 +165,8 @@ func (c Change) Arguments() Attributes {
 }
 
 // Parents returns the planned arguments by which the object o lies inside one of the given parents, such as the vpc_id
-// of a subnet. parents maps addresses to IDs. A parent counts only if its type always creates a new object, and never
-// takes over an existing one.
+// of a subnet. The argument parents maps addresses to IDs. A parent counts only if its type always creates a new
+// object, and never takes over an existing one.
 func (c Change) Parents(o Attributes, parents map[string]string) (arguments []string) {
 	for at, id := range parents {
 		for _, inside := range provider.Inside(address.Type(at), c.Type) {

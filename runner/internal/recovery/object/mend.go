@@ -103,8 +103,9 @@ var (
 	null      = json.RawMessage("null")
 )
 
-// twinOf returns the attribute that the import has filled in place of the argument name, such as user_data for
-// user_data_base64. It returns "" if there is none, or if the import has filled name itself.
+// twinOf returns the attribute that the import has filled in place of an argument, such as user_data in place of
+// user_data_base64. This file calls that attribute the argument's twin. It returns "" if there is none, or if the
+// import has filled the argument itself.
 func (c Change) twinOf(name string) string {
 	stem := otherForm().ReplaceAllString(name, "")
 	if stem == name || c.Before.isSet(name) {
@@ -128,7 +129,8 @@ func (c *Change) respell(name string, from Origin) {
 		wanted = from.Create
 	}
 	twin := c.twinOf(name)
-	// An unknown argument may also be one that the root passes null, beside the twin that it does set.
+	// An unknown argument does not prove that the root module uses this form: the module may pass null for it, and set
+	// the twin.
 	usesForm := wanted.After.isSet(name) || (!wanted.isKnown(name) && wanted.isKnown(twin) && !wanted.After.hasAny(twin))
 	if twin == "" || !usesForm {
 		return
@@ -154,9 +156,9 @@ func (c *Change) respell(name string, from Origin) {
 	}
 }
 
-// takeEncoded sets the argument X_base64. If the planned value is proven, the state gets that. Otherwise it gets the
-// encoded value that the import has read, which hides no change: a refresh replaces it with the cloud's value, or else
-// the apply sends the planned value.
+// takeEncoded sets an argument such as user_data_base64. If the object is proven to have the planned value, the state
+// gets that value. Otherwise the state gets the value that the import has read, in base64. That hides no change: a
+// refresh replaces it with the cloud's value, or else the apply sends the planned value.
 func (c *Change) takeEncoded(name, twin string, wanted Change, isProven bool) {
 	c.Settings[name] = json.RawMessage(strconv.Quote(base64.StdEncoding.EncodeToString([]byte(c.Before[twin]))))
 	if isProven {
@@ -170,7 +172,7 @@ func (c *Change) takeEncoded(name, twin string, wanted Change, isProven bool) {
 	}
 }
 
-// moveEqual moves an imported value to the argument name, if the planned update would only empty the value elsewhere
+// moveEqual moves an imported value to the named argument, if the planned update would only empty the value elsewhere
 // and set it there. For example, an import fills the tags of a machine's volume, while the module sets volume_tags.
 // Unlike [Change.respell], it goes by equal values and not by the arguments' names.
 func (c *Change) moveEqual(name string) {
@@ -237,6 +239,7 @@ func (c Change) losesOutput(from Origin) bool {
 		}
 		read := member(member(c.raw, "before"), name)
 		isUnread := read == nil || string(read) == string(null)
-		return secretName().MatchString(name) || (isUnread && from.IsMentioned(name)) // a reference with an index counts as a use of all
+		// a reference with an index counts as a use of all attributes
+		return secretName().MatchString(name) || (isUnread && from.IsMentioned(name))
 	})
 }

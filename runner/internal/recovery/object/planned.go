@@ -9,9 +9,11 @@ import (
 )
 
 // takePlanned copies the known values of the planned create into the state of an imported Kubernetes object or Helm
-// release, which were created in one request. Otherwise the next apply would update the object to add what the import
-// has left out. That update would erase what controllers have added, run hooks and fire triggers. A refresh corrects
-// the values that really differ, except in a Helm release.
+// release, which were created in one request. Without those values, the next apply would update the object to add what
+// the import has left out. That update would erase what controllers have added, run hooks and fire triggers.
+//
+// For a Kubernetes object, a refresh corrects the values that really differ, so nothing is copied in a run without a
+// refresh. No refresh does that for a Helm release, which therefore needs [Origin.IsInstalled].
 func (c *Change) takePlanned(from Origin) {
 	create := from.Create
 	wouldShowSecret := create.Marks == nil && len(create.sensitive) > 0

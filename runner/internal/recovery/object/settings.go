@@ -57,8 +57,9 @@ func member(outer json.RawMessage, step string) json.RawMessage {
 	return fieldsOf(outer)[step]
 }
 
-// AssumePlanned gives an imported object the planned values of the arguments that its cloud never returns. An
-// import makes those up, which may force a replacement. The root has to be the one that created the object.
+// AssumePlanned gives an imported object the planned values of the arguments that its cloud never returns. An import
+// makes up values for those arguments, which may force a replacement. Call it only if the root module is the one that
+// created the object.
 func (c *Change) AssumePlanned() {
 	for path, value := range c.neverReturned {
 		c.Settings[path] = value

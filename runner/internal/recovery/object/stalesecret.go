@@ -80,8 +80,8 @@ func (c Change) references() map[string][]string {
 	return all
 }
 
-// feeds reports whether the resource at the address holder uses a value that the create c generates. references are
-// those of one of the holder's arguments.
+// feeds reports whether the resource at the address holder uses a value that the create c generates. The argument
+// references lists what one of the holder's arguments refers to.
 func (c Change) feeds(holder string, references []string) bool {
 	resource := address.InModule(c.Address)
 	module, key := splitAt(c.Address, resource)

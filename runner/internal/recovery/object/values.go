@@ -61,8 +61,8 @@ func (c Change) Overwritten() string {
 // MaySet reports whether the plan has a value for an argument, even an unknown one.
 func (c Change) MaySet(name string) bool { return c.After.hasAny(name) || c.hasUnknown(name) }
 
-// meansSame reports whether read is only the API server's spelling of the planned value, such as 500m for 0.5, or
-// nothing for false or 0. It is false for identical strings.
+// meansSame reports whether the value that was read is only the API server's spelling of the planned value, such as
+// 500m for 0.5, or nothing for false or 0. It is false for identical strings.
 func meansSame(planned, read string) bool {
 	if read == "" {
 		return planned == "false" || planned == "0"
@@ -72,7 +72,8 @@ func meansSame(planned, read string) bool {
 	return planned != read && errPlanned == nil && errRead == nil && a.Cmp(b) == 0
 }
 
-// lacks returns the path of a wanted value or block that a does not have. A block may be anywhere in its list.
+// lacks returns the path of a wanted value or block that the attributes do not have. A block may be anywhere in its
+// list.
 func (a Attributes) lacks(wanted Attributes) (path string, lacks bool) {
 	lists := map[string]bool{}
 	for _, path := range slices.Sorted(maps.Keys(wanted)) {

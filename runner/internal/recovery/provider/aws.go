@@ -199,8 +199,8 @@ func awsImportID(kind string, a, planned Attributes) string {
 	return awsTypes[kind].id.fill(a, planned)
 }
 
-// securityGroupRuleID returns the import ID of an aws_security_group_rule: the filled template start, followed by all
-// the sources of the rule. It returns "" if either part is missing.
+// securityGroupRuleID returns the import ID of an aws_security_group_rule. The ID begins with the filled template, and
+// continues with all the sources of the rule. It returns "" if either part is missing.
 func securityGroupRuleID(start template, a Attributes) string {
 	parts := []string{start.fill(a, nil)}
 	for _, path := range slices.Sorted(maps.Keys(a)) {

@@ -6,7 +6,8 @@ type BuiltIn struct {
 	Parent          string // the resource type of the parent
 	ImportsByParent bool   // the parent's ID is the import ID
 
-	// The resource belongs to a parent if its argument named argument equals the parent's attribute named ofParent.
+	// The field argument names an argument of the resource, and ofParent names an attribute of the parent. The resource
+	// belongs to a parent if the two have the same value.
 	argument, ofParent string
 }
 
@@ -28,7 +29,7 @@ func (b BuiltIn) ComesWith(planned, parent Attributes) bool {
 }
 
 // IsDefaultGroup reports whether an object that a search for this type has found is the security group that comes with
-// each VPC. No create can make one with its name.
+// each VPC. No create can make a group with its name, which is "default".
 func IsDefaultGroup(kind string, o Attributes) bool {
 	return kind == "aws_security_group" && o["name"] == "default"
 }

@@ -131,8 +131,9 @@ func (a *awsReader) answered(f map[string]string) {
 // and region. If the log masks the ARN, the name identifies the object.
 var awsUniqueNames = []string{"CreateLoadBalancer", "CreatePolicy", "CreateSecret", "CreateTargetGroup", "CreateTopic"}
 
-// whole returns the call's identifiers if they are enough for an import ID, and otherwise nil. An incomplete set would
-// also fit other objects.
+// whole returns the call's identifiers if they are enough to identify the object, and otherwise nil, because an
+// incomplete set would also fit other objects. They are enough if they give an import ID. If the log has masked that
+// ID, the object's name is enough for the calls in [awsUniqueNames].
 func (c *awsCall) whole() Attributes {
 	anyPlan := Attributes{}
 	for _, p := range c.id.parts() {
@@ -157,8 +158,8 @@ func (p part) picked() bool {
 	return p.attribute == "id" || p.attribute == "arn" || p.attribute == "version_id"
 }
 
-// note copies identifiers from a request or response body into the call. It takes the parts of the import ID for which
-// wanted is true, and that the call does not have yet.
+// note copies identifiers from a request or response body into the call. It takes the parts of the import ID that the
+// function wanted accepts, and that the call does not have yet.
 func (c *awsCall) note(b body, wanted func(part) bool) {
 	for _, p := range c.id.parts() {
 		value := strings.TrimPrefix(b.get(p.field), "/hostedzone/")

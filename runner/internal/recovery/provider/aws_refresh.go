@@ -32,7 +32,7 @@ func isRefreshTrigger(name string, planned Attributes) bool {
 }
 
 // GroupDigest returns the salt, a colon, and a salted hash of the values of an autoscaling group whose change starts an
-// instance refresh. planned supplies the configured triggers of the refresh.
+// instance refresh. The configured triggers of the refresh are taken from the planned attributes.
 func GroupDigest(salt string, group, planned Attributes) string {
 	return fmt.Sprintf("%s:%.12x", salt, sha256.Sum256(fmt.Appendf(nil, "%s %q", salt, refreshCauses(group, planned))))
 }

@@ -13,8 +13,8 @@ const (
 	rdsReady  = "available storage-optimization"
 	rdsFailed = "failed incompatible-create incompatible-restore restore-error cloning-failed migration-failed"
 
-	// The provider also keeps waiting in the status storage-full. It is not listed as busy, because only an update ends
-	// it.
+	// The provider also keeps waiting in the status storage-full. That status is not listed as busy, because only an
+	// update ends it.
 	dbInstanceBusy     = rdsBusy + " stopping storage-initialization"
 	dbInstanceDegraded = "incompatible-parameters incompatible-network insufficient-capacity"
 )

@@ -134,8 +134,8 @@ func (g *googleReader) answered(operation *element) {
 	}
 }
 
-// receiptOf returns the type and the identifiers of the object that an operation creates. kind is "" if the response is
-// not a create operation, or if its object cannot be identified with certainty.
+// receiptOf returns the type and the identifiers of the object that an operation creates. The type is "" if the
+// response is not a create operation, or if its object cannot be identified with certainty.
 func (g *googleReader) receiptOf(operation *element) (kind string, identifiers Attributes) {
 	if operation.get("kind") == "compute#operation" {
 		link := computeLink().FindStringSubmatch(operation.get("targetLink"))

@@ -30,7 +30,8 @@ func googleStatusKeys(kind string, o Attributes) []string {
 	return []string{kind + " " + resourceName(cmp.Or(o["self_link"], o["id"]))}
 }
 
-// newGoogleStatusReader tries each rule on each answer, because the log names no resource type.
+// newGoogleStatusReader returns a reader that tries every rule of [googleStatuses] on each response in the log, because
+// the log names no resource type.
 func newGoogleStatusReader(s statuses) reader {
 	answered := func(answer *element) {
 		for kind, rule := range googleStatuses {

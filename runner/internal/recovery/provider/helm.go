@@ -73,8 +73,8 @@ func HelmReleaseOf(o Attributes) HelmRelease {
 }
 
 // A revision belongs to an update if it began at most helmLatestBegin after the update's recorded start. It may also
-// have begun slightly before (helmEarliestBegin), because the runner reads the runtime's events a little late. Both
-// times come from the clock of the same pod.
+// have begun slightly before that start (helmEarliestBegin), because the runner reads the runtime's events a little
+// late. Both times come from the clock of the same pod.
 const (
 	helmLatestBegin   = time.Minute
 	helmEarliestBegin = -5 * time.Second

@@ -22,7 +22,7 @@ var CreationTimes = []string{
 }
 
 // identityPaths lists the attributes that [Identity] may return, by resource type or by provider. No attribute name can
-// be trusted for all providers: in some, the user chooses the uid.
+// be trusted for all providers: in some providers, the user chooses the uid.
 var identityPaths = map[string][]string{
 	"aws":        {"unique_id"},
 	"google":     {"uid", "unique_id"},

@@ -47,14 +47,14 @@ func WasUpgraded(kind string, o Attributes) bool {
 }
 
 // ImportsByName reports whether a create makes a Kubernetes object, which can always be imported by its namespace and
-// name. unknown lists the attributes that the plan does not know yet. A Kubernetes type without a UID among them
-// creates nothing, and only edits an existing object.
+// name. The argument unknown lists the attributes that the plan does not know yet. If the UID is not among them, the
+// resource creates nothing, and only edits an existing object.
 func ImportsByName(kind string, unknown []string) bool {
 	return Of(kind) == &kubernetes && slices.Contains(unknown, kubeUID)
 }
 
 // RunsAndGoes reports whether a create makes a Kubernetes Job with a TTL, which the cluster deletes after it has
-// finished. If an import does not find such a Job, the Job may still have run.
+// finished. The Job may then have run even if an import does not find it.
 func RunsAndGoes(kind string, planned Attributes) bool {
 	return unversioned(kind) == "kubernetes_job" && planned["spec.0.ttl_seconds_after_finished"] != ""
 }

@@ -12,7 +12,8 @@ const (
 // ImportsWithoutID reports whether the objects of a type have no ID, and import by their arguments.
 func ImportsWithoutID(kind string) bool { return kind == manifestType }
 
-// HasManifestName reports whether an imported manifest has the planned name. An import reads only its attribute object.
+// HasManifestName reports whether an imported kubernetes_manifest has the planned name. It reads the name from the
+// attribute "object", because an import does not fill the argument "manifest".
 func HasManifestName(kind string, planned, imported Attributes) bool {
 	name := planned["manifest.metadata.name"]
 	return kind == manifestType && name != "" && imported["object.metadata.name"] == name

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Wait describes how the kubernetes provider waits for an object that the API server has accepted. Neither the
-// resource nor the log shows the status of such an object, so the data source kubernetes_resource has to read it.
+// Wait describes how the kubernetes provider waits for an object that the API server has accepted. Neither the resource
+// nor the log shows the object's status, so the data source kubernetes_resource has to read it.
 type Wait struct {
 	APIVersion, Kind string
 	// InUpdates is true if an update waits as a create does.
@@ -74,8 +74,8 @@ func (w Wait) Resource() (path, plural string) {
 	return path, strings.ToLower(w.Kind) + "s"
 }
 
-// IsLiveObject reports whether live, an object from the API server, has the UID that the resource records. If not, it
-// is another object with the same name.
+// IsLiveObject reports whether an object from the API server has the UID that the resource records. If not, it is
+// another object with the same name.
 func IsLiveObject(resource, live Attributes) bool { return live["metadata.uid"] == resource[kubeUID] }
 
 // IsOn reports whether a resource with these arguments waits. It is false for the zero Wait.
@@ -93,7 +93,8 @@ func (w Wait) Timeout(action string, planned Attributes) time.Duration {
 	return own
 }
 
-// Status returns the status of a resource's object. live is what the API server now has under its name.
+// Status returns the status of a resource's object. The argument live is what the API server now has under the object's
+// name.
 func (w Wait) Status(resource, planned, live Attributes) Status {
 	if !IsLiveObject(resource, live) {
 		return Status{Failed, "it has been deleted"}

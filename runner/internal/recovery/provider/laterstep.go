@@ -31,7 +31,7 @@ var azureRestart = LaterStep{
 	Advice: "the provider may have switched the machine off, and no apply starts it: check that it runs",
 }
 
-// awsRestartsFor has the arguments whose update ends with a start of the machine, even if that was off before.
+// awsRestartsFor has the arguments whose update ends with a start of the machine, even if the machine was off before.
 var awsRestartsFor = []string{"instance_type", "user_data", "user_data_base64", "capacity_reservation_specification"}
 
 const leftOff = "the provider has switched the machine off for the update, and no apply starts it: start it"
@@ -109,7 +109,8 @@ func StopsFor(kind string) []string {
 	return nil
 }
 
-// hasOption reports whether the argument at a path, or one in the block at that path, has a value other than a zero.
+// hasOption reports whether the argument at a path, or any argument in the block at that path, has a value other than
+// false or 0.
 func hasOption(o Attributes, option string) bool {
 	for path, value := range o {
 		if (path == option || strings.HasPrefix(path, option+".")) && !isZero(value) {

@@ -39,9 +39,9 @@ type Provider struct {
 	newReader func(*sink) reader
 	// onlyTypes lists the resource types that have receipts. Nil means that any type may have them.
 	onlyTypes []string
-	// sure reports whether ofReceipt, the type in a receipt, certainly stands for the resource type kind. untyped is
-	// set if the log has only the cloud's own names for types. A receipt may then belong to a resource type although
-	// sure returns false.
+	// sure reports whether ofReceipt, the type in a receipt, certainly stands for the resource type kind. The field
+	// untyped is set if the log has only the cloud's own names for types. A receipt may then belong to a resource type
+	// although the function sure returns false.
 	sure    func(kind, ofReceipt string) bool
 	untyped bool
 	// keys lists the attributes whose value is globally unique, such as arn.
@@ -49,8 +49,8 @@ type Provider struct {
 	// unique reports whether an attribute that is not in keys has a value that cannot occur in another account or
 	// cluster.
 	unique func(path, value string) bool
-	// importID composes the import ID of an object from its attributes a, or returns "". planned has the arguments of
-	// the create, for the parts of the ID that the log does not show.
+	// importID composes the import ID of an object from its attributes, or returns "". The argument planned has the
+	// arguments of the create, for the parts of the ID that the log does not show.
 	importID func(kind string, a, planned Attributes) string
 	// isMissing implements [SaysMissing], for the types whose import reports a missing object with an error of its own.
 	isMissing func(kind string, planned Attributes, message string) bool
@@ -162,9 +162,9 @@ func SaysMissing(kind string, planned Attributes, message string) bool {
 	return p.isMissing != nil && p.isMissing(kind, planned, message)
 }
 
-// Inside returns the arguments by which a resource of type kind refers to a parent of type parent that contains it,
-// such as the vpc_id of a subnet. It returns nil if the parent's create can take over an existing object, whose
-// children could be somebody else's.
+// Inside returns the arguments by which a child refers to the parent that contains it, such as the vpc_id of a subnet.
+// The parameter kind is the child's resource type, and parent is the parent's. It returns nil unless the parent's
+// create is known to make a new object: the children of an object that was only taken over could be somebody else's.
 func Inside(parent, kind string) []string {
 	if kind == "helm_release" && unversioned(parent) == "kubernetes_namespace" {
 		return []string{"namespace"}

@@ -24,9 +24,9 @@ func (r Receipt) String() string {
 	return strings.Join(pairs, " ")
 }
 
-// IsOf reports whether the receipt is for an object of this resource type. planned has the arguments of a create of
-// that type, or is nil. If the provider's log does not name resource types, it is enough that the receipt has the
-// planned name.
+// IsOf reports whether the receipt is for an object of this resource type. The argument planned has the arguments of a
+// create of that type, or is nil. For a provider whose log has only the cloud's own names for types, as azurerm's has,
+// it is enough that the receipt has the planned name.
 func (r Receipt) IsOf(kind string, planned Attributes) bool {
 	p := Of(kind)
 	if p.name != r.Provider || p.sure == nil {
@@ -92,7 +92,7 @@ func (r Receipt) Singles(o Attributes) bool {
 }
 
 // ImportIDs returns the IDs with which the receipt's object may be imported as this resource type, the likeliest first.
-// configured has the arguments of the create, or is nil.
+// The argument configured has the arguments of the create, or is nil.
 func (r Receipt) ImportIDs(kind string, configured Attributes) (ids []string) {
 	p := r.provider()
 	if p.importID != nil {

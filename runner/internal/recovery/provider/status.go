@@ -148,8 +148,8 @@ const maxStatuses = 1 << 14
 // statuses has the last status of each object, by a key that its provider makes.
 type statuses map[string]Status
 
-// put stores the status of an object. Once the map has half of maxStatuses, it takes a new object only if that
-// object is busy or has failed.
+// put stores the status of an object. Once the map is half full (see [maxStatuses]), it takes a new object only if that
+// object is busy, failed or degraded. Once it is full, it only updates the objects that it has.
 func (s statuses) put(key string, status Status) {
 	_, held := s[key]
 	needed := status.Phase == Busy || status.Phase == Failed || status.Phase == Degraded
@@ -189,7 +189,8 @@ func (l *Log) Status(kind string, o Attributes) (status Status) {
 	return status
 }
 
-// StatusOfUnread is [Log.Status] for an object that a plan has failed to read. errors is the text of that plan's errors.
+// StatusOfUnread is [Log.Status] for an object that a plan has failed to read. The argument errors is the text of that
+// plan's errors.
 func (l *Log) StatusOfUnread(kind, id, errors string) Status {
 	if p := Of(kind); p.statusInError != nil {
 		return l.Status(kind, p.statusInError(id, errors))

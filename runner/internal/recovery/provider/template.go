@@ -49,7 +49,8 @@ func (t template) parts() (all []part) {
 	return all
 }
 
-// unset returns the attributes that the template has in square brackets, and that a does not set.
+// unset returns the template's optional attributes, which are those in square brackets, that have no value in the given
+// attributes.
 func (t template) unset(a Attributes) (attributes []string) {
 	for _, p := range template(strings.Join(optional().FindAllString(string(t), -1), "")).parts() {
 		if a[p.attribute] == "" {

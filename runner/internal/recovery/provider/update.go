@@ -46,7 +46,8 @@ func WaitsForNothing(kind string, planned Attributes) bool {
 	return kind == manifestType && WaitArgument(kind, planned) == ""
 }
 
-// IsNotBeingDeleted reports whether a Kubernetes object shows that no delete of it has arrived.
+// IsNotBeingDeleted reports whether a kubernetes_manifest shows that no delete of it has arrived. It is false for all
+// other types.
 func IsNotBeingDeleted(kind string, o Attributes) bool {
 	return kind == manifestType && o["object.metadata.deletionTimestamp"] == ""
 }

@@ -47,8 +47,8 @@ const (
 	longestInterval  = 20 * time.Second
 )
 
-// savesAfterEach reports whether a state of this compressed size may be saved after each of the changes, which
-// are nil if they are not known yet.
+// savesAfterEach reports whether a state of this compressed size may be saved after each of the planned changes. The
+// argument changes is nil if there is no plan yet.
 func savesAfterEach(changes []plan.Change, size int64) bool {
 	saves := len(changes)
 	if changes == nil {
@@ -115,7 +115,8 @@ func againstCheckpoints(tofu bool, release string, size int64) string {
 func createsOutside(sources []string) bool {
 	return slices.ContainsFunc(sources, func(source string) bool {
 		name := path.Base(source)
-		return name != "external" && name != "http" && !journal.Entry{Address: name + "_"}.StateOnly() // these two only read
+		// the providers external and http only read
+		return name != "external" && name != "http" && !journal.Entry{Address: name + "_"}.StateOnly()
 	})
 }
 
@@ -134,7 +135,8 @@ func (r *Recorder) wantsCheckpoints(when Checkpoints) bool {
 }
 
 // RunCheckpointed runs an apply so that the runtime saves its state after every resource. It saves every few seconds
-// instead if the plan or the state is large, or if frequent writes harm the backend.
+// instead if the plan or the state is large, or if frequent writes harm the backend. There are no extra saves if the
+// [Checkpoints] setting does not ask for them, or if [againstCheckpoints] objects.
 //
 // The interval has to be set before the runtime starts, when the size of the plan may still be unknown. So an apply
 // that announces a large plan is stopped before its first change, and started again with the longer interval. That

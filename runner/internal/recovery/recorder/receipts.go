@@ -15,7 +15,8 @@ import (
 // updates leave a receipt too.
 const spareReceipts = 1000
 
-// collectReceipts makes an apply write its debug log to the recorder. Call end once the apply has ended.
+// collectReceipts makes an apply write its debug log to the recorder. It does nothing if receipts are turned off, or if
+// no installed provider has a log that the runner can read. Call the returned function once the apply has ended.
 func (r *recording) collectReceipts(ctx context.Context, c *step.Command) (end func()) {
 	if c.Name != step.Apply || !slices.ContainsFunc(r.Dir.Providers(), provider.Readable) {
 		return func() {}

@@ -37,7 +37,7 @@ const (
 	// A receipt also ends the pause early, up to receiptWritesPerSecond times a second, because nothing proves who made
 	// its object until the receipt is stored. Each write sends the whole journal, so a journal with more than
 	// smallJournal entries gets proportionally fewer early writes. For a type without receipts, the end of the create
-	// is the only proof, and has an allowance of the same size.
+	// is the only proof. Those ends cause early writes too, with a separate limit of the same size.
 	receiptWritesPerSecond = 20
 	smallJournal           = 300
 	// retryTime is the pause after a write has failed.
@@ -93,8 +93,9 @@ func newRecording(r *Recorder) *recording {
 	}
 }
 
-// Record sets up the command c so that its progress is written to the journal. Call end once c has run, and its lock
-// and its state have been dealt with.
+// Record sets up the command c so that its progress is written to the journal, if there is a journal and c changes
+// resources or is a refresh. Call the returned function once c has run, and its lock and its state have been dealt
+// with.
 func (r *Recorder) Record(ctx context.Context, c *step.Command) (end func(step.Outcome, Ending)) {
 	if r.ids == nil {
 		r.ids = map[string]string{}
@@ -258,8 +259,9 @@ func drain(c <-chan struct{}) {
 	}
 }
 
-// keepWriting writes the journal whenever it changes, until running ends. It pauses between writes only while the
-// stored journal says that it is busy, so a quiet journal is never out of date for long.
+// keepWriting writes the journal whenever it changes, until the context running ends. It pauses between writes only
+// while the stored journal says that it is busy, or after a failed write, so a quiet journal is never out of date for
+// long.
 func (r *recording) keepWriting(running, requests context.Context) {
 	var pulse <-chan time.Time
 	var stored journal.Run // what was last written; zero forces the next write
@@ -385,7 +387,7 @@ func (r *recording) finish(ctx context.Context, o step.Outcome, ending Ending) {
 	if saved != result.SavedLost && !o.Overtaken() && r.Saver.CanLoad(ending.State.Where) {
 		run.Rescue = ending.State.Where
 	}
-	if o.Overtaken() { // the copy is older than the other run's work, or is now that run's copy
+	if o.Overtaken() { // another run has written the state, so the copy is outdated, or is now that run's copy
 		run.Copy = journal.Copy{}
 	} else if r.copies != nil && stored {
 		run.Copy = journal.Copy{}

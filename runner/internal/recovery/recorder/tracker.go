@@ -99,8 +99,8 @@ func MadeBy(run journal.Run) map[string]string {
 	return made
 }
 
-// leftOver returns the entries that a step leaves to the next run. stored is true if the backend has
-// the last state that the runtime wrote, and stopped if the run was told to stop.
+// leftOver returns the entries that a step leaves to the next run. The argument stored is true if the backend has the
+// last state that the runtime wrote. The argument stopped is true if the run was told to stop.
 func leftOver(entries []journal.Entry, o step.Outcome, stored, stopped bool) []journal.Entry {
 	wasInterrupted := len(o.Output.Changes) > 0 && (stopped || !o.Concluded() || o.LostProvider())
 	unsaved := map[string]bool{}

@@ -36,7 +36,7 @@ func (r *Recorder) ExpectTriggered(at string, isOwed bool) {
 func (r *Recorder) DoubtTriggered(at string) { r.doubted = append(r.doubted, at) }
 
 // WarnOfDoubted warns once of the addresses given to [Recorder.DoubtTriggered], except those that the run's plan
-// replaces, creates or deletes anyway. planned is nil if the run ends without a plan.
+// replaces, creates or deletes anyway. The argument planned is nil if the run ends without a plan.
 func (r *Recorder) WarnOfDoubted(planned []runtime.Change) {
 	kept := slices.DeleteFunc(r.doubted, func(at string) bool {
 		return slices.ContainsFunc(planned, func(c runtime.Change) bool {
@@ -77,7 +77,7 @@ func (r *recording) readTriggers(ctx context.Context, c *step.Command) {
 }
 
 // planChange notes a planned change, and marks it if it is a replacement by replace_triggered_by. Call it only after
-// all such replacements of the plan have been given to [Recorder.ExpectTriggered].
+// [Recorder.ExpectTriggered] has been given every replacement that replace_triggered_by causes in the plan.
 func (r *recording) planChange(at, action string) {
 	r.plan(at, action)
 	if isOwed, isTriggered := r.triggered[at]; isTriggered && action == plan.Replace {

@@ -42,13 +42,13 @@ func blamed(d *tfjson.Diagnostic) string {
 	return generatedName().FindString(where)
 }
 
-// maxTries is how often one command of a search is run. The first try finds all invalid blocks, the second finds
-// all that hang, and the third has only good ones.
+// maxTries is how often one command of a search is run at most. The first try finds all invalid blocks, the second
+// finds all blocks that hang, and the third has only good blocks.
 const maxTries = 3
 
-// despiteCulprits runs a command for the generated blocks in asked, which is keyed by block name. A single block that
-// is invalid or hangs makes the whole command fail. So after a failure, it removes the blocks that the command has
-// blamed from asked, and runs the command again.
+// despiteCulprits runs a command for the generated blocks in the map asked, which is keyed by block name. A single
+// block that is invalid or hangs makes the whole command fail. So after a failure, it deletes the blocks that the
+// command has blamed from that map, and runs the command again.
 func despiteCulprits[V Create | list](asked map[string]V, command func() (culprits []string, err error)) (err error) {
 	for try := 0; try < maxTries && len(asked) > 0; try++ {
 		var culprits []string

@@ -59,8 +59,8 @@ func (dataSource) find(ctx context.Context, s *Search, creates []Create) (map[st
 	return answers, err
 }
 
-// planBlocks reads the data blocks of these creates in one plan. Both maps are by the name of the blocks. A create whose
-// block makes the plan fail is removed from asked.
+// planBlocks reads the data blocks of some creates in one plan. Both maps are by the name of the blocks. A create whose
+// block makes the plan fail is deleted from the map asked.
 func (s *Search) planBlocks(ctx context.Context, asked map[string]Create, blocks map[string]map[string]body, env ...string) (found lookups, err error) {
 	err = despiteCulprits(asked, func() (culprits []string, err error) {
 		found, err = s.planLookups(ctx, lookupFiles(asked, blocks), env...)
@@ -123,8 +123,8 @@ func lookup(schema schema, c Create, name string) map[string]body {
 	return map[string]body{l.Source: first, c.Type: each}
 }
 
-// answerOf builds the answer for a create from the objects that its data source has read. listed is the result of the
-// type's [provider.Listing], if it has one. answered is false if the lookup has shown nothing.
+// answerOf builds the answer for a create from the objects that its data source has read. The argument listed is the
+// result of the type's [provider.Listing], if it has one. It returns false if the lookup has shown nothing.
 func answerOf(c Create, objects, listed []object.Attributes) (a Answer, answered bool) {
 	l, isListed := provider.ListingOf(c.Type)
 	if isListed && (len(listed) == 0 || listed[0]["ids."+strconv.Itoa(len(objects))] != "") {

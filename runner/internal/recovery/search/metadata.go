@@ -8,10 +8,10 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// Metadata reads what the import of a Kubernetes object leaves out: its creation time and its field managers. imports
-// are from a plan that has imported the objects. It makes one more plan, which overwrites the saved one.
+// Metadata reads what the import of a Kubernetes object leaves out: its creation time and its field managers. The
+// changes come from a plan that has imported the objects. Metadata makes one more plan, which overwrites the saved one.
 //
-// The result is by address, and lacks each object that the provider could not list. The error says that the run was
+// The result is by address, and lacks each object that the provider could not list. An error means that the run was
 // asked to stop, or that the state could not be read.
 func (s *Search) Metadata(ctx context.Context, imports []*object.Change) (map[string]Candidate, error) {
 	if err := s.addProviderKeys(ctx, imports); err != nil {

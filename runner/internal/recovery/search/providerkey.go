@@ -21,7 +21,8 @@ func (s *Search) addProviderKeys(ctx context.Context, changes []*object.Change) 
 	var open []*object.Change
 	hasForEach := map[object.Provider]bool{}
 	for _, c := range changes {
-		if c.Provider.Alias == "" || c.Provider.ForEach { // for_each needs an alias, and one look for a key is enough
+		// for_each needs an alias, and ForEach shows that the key was looked for already
+		if c.Provider.Alias == "" || c.Provider.ForEach {
 			continue
 		}
 		if _, known := hasForEach[c.Provider]; !known {

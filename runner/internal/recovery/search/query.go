@@ -76,9 +76,9 @@ func (s *Search) runLists(ctx context.Context, lists map[string]list, answers ma
 	return settled, err
 }
 
-// readLists adds an answer for each create whose list has ended with a candidate. A list without one
-// proves nothing, because a provider leaves out an object that it fails to read. It returns the names of the
-// lists that have begun or had an error.
+// readLists adds an answer for each create whose list has ended with a candidate. A list without a candidate proves
+// nothing, because a provider leaves out an object that it fails to read. It returns the names of the lists that have
+// begun or had an error.
 func readLists(out io.Reader, lists map[string]list, answers map[string]Answer) (settled []string, err error) {
 	sofar := map[string]*sieve{}
 	for _, l := range lists {

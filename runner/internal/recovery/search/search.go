@@ -120,8 +120,8 @@ type Search struct {
 // commandTime limits each command. A provider may retry a request for much longer.
 const commandTime = 2 * time.Minute
 
-// Find returns the answers by address. A create that no way can look for has none. The error says that
-// the run was asked to stop, or that the state could not be read.
+// Find returns the answers by address. A create has no answer if none of the search methods can look for its object. An
+// error means that the run was asked to stop, or that the state could not be read.
 func (s *Search) Find(ctx context.Context, creates []Create) (map[string]Answer, error) {
 	answers, open := map[string]Answer{}, slices.Clone(creates)
 	changes := make([]*object.Change, len(open))
@@ -155,7 +155,8 @@ func (s *Search) Find(ctx context.Context, creates []Create) (map[string]Answer,
 	return answers, nil
 }
 
-// await returns once the objects of these creates should be visible.
+// await waits until [Search.NotBefore], when the objects of these creates should be visible. It does not wait if all
+// the creates had ended.
 func (s *Search) await(ctx context.Context, creates ...Create) {
 	if left := time.Until(s.NotBefore); left > 0 && slices.ContainsFunc(creates, func(c Create) bool { return c.ID == "" }) {
 		s.Steps.Console.Info("waiting before the search, because a cloud may not show a new object at once", "for", left.Round(time.Second))

@@ -19,7 +19,7 @@ import (
 const actionsText = "an earlier run has not seen these actions succeed, so an apply stops unless its plan invokes them again"
 
 // stopForActions returns an error if an earlier run has not seen a Terraform action succeed, and this run's plan would
-// not invoke that action again. The operation plan only warns.
+// not invoke that action again. A destroy counts only the actions of destroy events. The operation plan only warns.
 func (w *Waiter) stopForActions(ctx context.Context, run step.RunFunc) error {
 	if w.Op == naming.Plan {
 		if actions := describe(w.Resumption.Actions()); len(actions) > 0 {

@@ -63,7 +63,7 @@ func (w *Waiter) openSteps(ctx context.Context) ([]*openStep, error) {
 		switch {
 		case update.Wait == approval.GivenUp:
 			s.run = warnedApply
-		// Judge this retry by the rules for a resumed apply, although its approval has ended.
+		// The run retries an approval that has ended. Judge the update by the rules for a resumed apply all the same.
 		case w.holdsUpRetry(at):
 			s.run = resumedApply
 		}

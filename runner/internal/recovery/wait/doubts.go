@@ -17,8 +17,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// recordingWait calls wait, and records how it has ended for the interrupted updates that [Waiter.noteAwaited] has
-// marked as awaited. The record decides whether the next apply waits for them again.
+// recordingWait calls the function wait, and records how the wait has ended for the interrupted updates that
+// [Waiter.noteAwaited] has marked as awaited. The record decides whether the next apply waits for them again.
 func (w *Waiter) recordingWait(ctx context.Context, wait func() error) error {
 	err := wait()
 	record := approval.Ledger{CutOff: w.Resumption.CutOff()}
@@ -56,9 +56,9 @@ func (w *Waiter) noteAwaited(ctx context.Context, addresses []string) {
 	})
 }
 
-// keepsAskingAbout reports whether the update at an address keeps stopping applies until a person dismisses it. That is
-// never so for an update of the plan that this run resumes. Giving up that update is safe, because it only unblocks the
-// apply of a new plan: a repeat of the same command still stops.
+// keepsAskingAbout reports whether the update at an address keeps stopping applies until a person dismisses it. That
+// needs [Waiter.KeepAsking], and is never so for an update of the plan that this run resumes. Giving up an update of
+// that plan is safe, because it only unblocks the apply of a new plan: a repeat of the same command still stops.
 func (w *Waiter) keepsAskingAbout(at string) bool {
 	_, isOwn := w.resumed[at]
 	return w.KeepAsking && !isOwn

@@ -49,7 +49,8 @@ func newLookout(w *Waiter, steps []*openStep, run step.RunFunc) *lookout {
 // run has to wait for.
 func (l *lookout) look(ctx context.Context) (Look, error) {
 	defer os.Remove(l.Dir.Plan())
-	_ = os.Remove(l.Dir.Plan()) // if this plan fails, that of a killed run must not stand in for it
+	// if this plan fails, a plan that a killed run has left must not be taken for its result
+	_ = os.Remove(l.Dir.Plan())
 	c := step.Command{Name: step.ImportPlan, Args: l.planArgs, Locks: true, Quiet: true}
 	log, closeLog := l.ReadStatuses(ctx, &c, l.addresses)
 	now := time.Now() // no status of this plan is older

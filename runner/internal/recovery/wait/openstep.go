@@ -84,9 +84,9 @@ func (s *openStep) mayBeGoing(log *provider.Log) bool {
 	return len(old) > 0 && provider.Identity(s.kind(), old) == "" && !isStaying
 }
 
-// isReliedOn reports whether a plan needs the update to have ended. changed lists the addresses that the plan changes.
-// A plan that changes the object itself or one of its dependencies usually does not need that, because it may be the
-// repair.
+// isReliedOn reports whether a plan needs the update to have ended. The argument changed lists the addresses that the
+// plan changes. A plan that changes the object itself or one of its dependencies usually does not need the update to
+// have ended, because that plan may be the repair.
 func (s *openStep) isReliedOn(changed []string, dependencies graph.Graph) bool {
 	isDependent := func(at string) bool {
 		return slices.Contains(dependencies.Dependencies(at), address.WithoutKeys(s.address))

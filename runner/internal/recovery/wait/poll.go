@@ -99,14 +99,14 @@ func (p *poll) isNews(open string, now time.Time) bool {
 	return true
 }
 
-// AwaitReady waits until the cloud is no longer busy with any object at these addresses, for at most an hour. first has
-// the current statuses, and again reads them anew.
+// AwaitReady waits until the cloud is no longer busy with any object at these addresses, for at most an hour. The
+// argument first has the current statuses, and the function again reads them anew.
 func (w *Waiter) AwaitReady(ctx context.Context, addresses map[string]bool, first Look, again func() (Look, error)) error {
 	return w.await(ctx, newPoll(addresses, time.Now().Add(cloudWait)), first, again)
 }
 
-// await calls again, with growing pauses, until no object of the poll is busy or the poll gives up. look has the
-// statuses to start from.
+// await reads the statuses with the function again, with growing pauses, until no object of the poll is busy or the
+// poll gives up. The argument look has the statuses to start from.
 func (w *Waiter) await(ctx context.Context, p *poll, look Look, again func() (Look, error)) error {
 	pauses := timeout.Backoff(firstPoll, longestPoll)
 	forgetPolls := w.Steps.Report.MarkSteps()

@@ -15,8 +15,9 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// isQuestion reports whether a person has to decide about replacing a failed workload, because the replacement would
-// run a Job or a Pod a second time.
+// isQuestion reports whether a person has to decide about replacing a workload whose create has failed, because the
+// replacement would run a Job or a Pod a second time. It is false if a resumed apply has seen the workload time out:
+// that apply just fails, as it would have without the interruption.
 func (w *Waiter) isQuestion(load *workload) bool {
 	failsAsUndisturbed := w.resumesApply() && load.timedOut
 	return load.wait.RunsOnce && load.action == plan.Create && !failsAsUndisturbed
@@ -37,7 +38,8 @@ func (w *Waiter) answersAbout(at string) string {
 
 // stopForRanOnce stops an apply without an approval while the state has a tainted Job or Pod whose create has failed in
 // an earlier run. The apply would replace it, and so repeat work such as a migration. An approved apply goes on,
-// because its reviewer has seen the replacement in the plan.
+// because its reviewer has seen the replacement in the plan. So does an apply whose questions nobody can answer (see
+// [Waiter.KeepAsking]).
 func (w *Waiter) stopForRanOnce(ctx context.Context) error {
 	record := approval.Ledger{CutOff: w.Resumption.CutOff()}
 	failed := record.Updates(func(u approval.Update) bool { return u.RanOnce })

@@ -42,9 +42,9 @@ func (w *Waiter) reportFailedUpdates(ctx context.Context, run step.RunFunc) erro
 }
 
 // NoteEnd is called after a command that changes resources. If the command has succeeded, it removes from the record
-// the actions that the runtime chose to skip, and those that have failed. If the command has failed, it notes the
-// failed updates and actions for [Waiter.Close]. stored is true if the backend has the last state that the command
-// wrote.
+// the actions that the runtime chose to skip, and those that have failed. If the command has failed with an ordinary
+// error (see [exitsAsFailed]) and its state is saved, it notes the failed updates and actions for [Waiter.Close]. The
+// argument stored is true if the backend has the last state that the command wrote.
 func (w *Waiter) NoteEnd(ctx context.Context, out step.Outcome, stored bool) {
 	if out.Output == nil {
 		return

@@ -101,8 +101,9 @@ func (w *Waiter) holdsUpRetry(at string) bool {
 }
 
 // ReadStatuses makes the plan command c send its debug log to the returned log, which collects the statuses of objects.
-// It does so only if one of the unfinished addresses has a type with a status. Without the debug log, only statuses in
-// the resources' own attributes are known. Call end after c has run.
+// It does not do so if receipts are turned off, or if none of the unfinished addresses has a type with a status.
+// Without the debug log, only statuses in the resources' own attributes are known. Call the returned function after c
+// has run.
 func (w *Waiter) ReadStatuses(ctx context.Context, c *step.Command, unfinished map[string]bool) (log *provider.Log, end func()) {
 	log = provider.NewStatusLog()
 	hasStatus := func(at string) bool { return provider.HasStatus(address.Type(at)) }

@@ -30,8 +30,8 @@ func (w *Waiter) warnOfUnsent() {
 	}
 }
 
-// nameUpdates logs the unconfirmed updates that do not stop the run, except in a destroy. judged has the updates that
-// this run has examined, and the others come from the record of approvals.
+// nameUpdates logs the unconfirmed updates that do not stop the run. It logs nothing in a destroy. The argument judged
+// has the updates that this run has examined, and the other updates come from the record of approvals.
 func (w *Waiter) nameUpdates(judged []*openStep) {
 	if w.Op == naming.Destroy {
 		return

@@ -43,8 +43,8 @@ func newWorkload(c object.Change, action string, began time.Time) *workload {
 	return &workload{Change: c, wait: wait, action: action, deadline: began.Add(wait.Timeout(action, c.After))}
 }
 
-// see stores a status that was read at the time now. A workload times out only if it is seen to be busy after its
-// deadline, and not if its status could not be read.
+// see stores a status, given the time at which it was read. A workload times out only if it is seen to be busy after
+// its deadline, and not if its status could not be read.
 func (w *workload) see(status provider.Status, now time.Time) {
 	w.status = status
 	if status.Phase == provider.Busy && now.After(w.deadline) {
@@ -116,7 +116,7 @@ func (w *Waiter) reportUnread(workloads []*workload) error {
 }
 
 // AwaitCreates waits for the Kubernetes workloads among the interrupted creates, and reports whether there were any.
-// began has the start time of each create, by address. A destroy does not wait.
+// The argument began has the start time of each create, by address. A destroy does not wait, and gets false.
 func (w *Waiter) AwaitCreates(ctx context.Context, began map[string]time.Time, changes map[string]object.Change) (waited bool, err error) {
 	var workloads []*workload
 	for _, at := range slices.Sorted(maps.Keys(began)) {
@@ -151,7 +151,7 @@ func (w *Waiter) FailWorkload(at string) {
 }
 
 // RecordFailedCreates notes in the approval's progress that the creates of the failed workloads have failed. Call it
-// before their objects enter the state, so that no resumed apply replaces such an object without a new approval, and
+// before their objects enter the state, so that no resumed apply replaces a failed workload without a new approval, and
 // no repeat runs a Job again.
 func (w *Waiter) RecordFailedCreates(ctx context.Context) error {
 	for _, load := range w.failedWorkloads() {

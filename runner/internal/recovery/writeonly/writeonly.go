@@ -1,8 +1,11 @@
 // Package writeonly notices when resources that should share a generated secret have got different ones.
 //
-// An ephemeral resource such as random_password makes a new value in every run, and a write-only argument takes
-// it only when its resource is created or its version changes. If an apply ends between two such resources, the
-// next one gives the second another secret. No state has either, so no plan shows that. It does no I/O.
+// An ephemeral resource such as random_password makes a new value in every run, and a write-only argument takes that
+// value only when its resource is created or its version changes. Suppose that two resources take the same secret, and
+// an apply ends after it has created the first. The next apply then gives the second resource another secret. No state
+// has either secret, so no plan shows the difference.
+//
+// The package does no I/O.
 package writeonly
 
 import (

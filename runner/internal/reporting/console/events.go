@@ -31,7 +31,7 @@ type queue struct {
 	abandon context.CancelFunc
 }
 
-// SendEvents hands all further events to send, in the background, until [Console.Drain].
+// SendEvents hands all further events to the function send, in the background, until [Console.Drain].
 func (c *Console) SendEvents(send func(context.Context, Event)) {
 	ctx, cancel := context.WithCancel(context.Background())
 	q := &queue{events: make(chan Event, eventQueue), abandon: cancel}
@@ -70,7 +70,7 @@ func (c *Console) Notify(reason, message string) { c.add("Normal", reason, messa
 // Alert queues an event of type Warning.
 func (c *Console) Alert(reason, message string) { c.add("Warning", reason, message) }
 
-// Step runs do between the events for the start and the end of a step, and returns its error.
+// Step calls a function between the events for the start and the end of a step, and returns the function's error.
 func (c *Console) Step(name string, do func() error) error {
 	c.Notify("StepStarted", name)
 	if err := do(); err != nil {

@@ -27,7 +27,7 @@ type Error struct {
 	Cause     cause.Stop
 }
 
-// New returns the failure of the step with this name. step is empty for a failure before the first step.
+// New returns the failure of the step with this name. The name is empty for a failure before the first step.
 func New(reason result.Reason, step string, err error) *Error {
 	return &Error{Kind: result.KindStep, Reason: reason, Step: step, Err: err}
 }

@@ -31,7 +31,8 @@ const (
 	OtherWorkdir = "make room, or name another directory with --workdir"
 )
 
-// File adds advice to the error of a file operation. The advice is full if the disk is full, and otherwise hint.
+// File adds advice to the error of a file operation. The argument hint is the usual advice, and the argument full is
+// the advice for a full disk. Too many open files get the advice of [OrMoreFiles].
 func File(err error, hint, full string) error {
 	if DiskFull(err) {
 		hint = full

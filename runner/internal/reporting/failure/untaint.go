@@ -16,8 +16,9 @@ func TaintCommand(at string) string {
 	return "`captf launch exec STACK -- taint " + shell.Quote(at) + "`"
 }
 
-// WithoutMasked edits a text that contains [TaintCommand] or [UntaintCommand] for the address at. If mask would hide a
-// part of the address, it puts the placeholder ADDRESS into the command, and says where to find the real one.
+// WithoutMasked edits a text that contains [TaintCommand] or [UntaintCommand] for the given address. If the function
+// mask would hide a part of the address, it puts the placeholder ADDRESS into the command, and says where to find the
+// real address.
 func WithoutMasked(text, at string, mask func(string) string) string {
 	if mask(at) == at {
 		return text

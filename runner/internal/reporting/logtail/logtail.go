@@ -38,8 +38,8 @@ func (t *Tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// since returns the end of the log, starting at a whole line, and the number of bytes written so far. It returns no
-// text if that number equals known, because nothing has been added.
+// since returns the end of the log, starting at a whole line, and the number of bytes written so far. The argument
+// known is that number from an earlier call. If nothing has been added since then, it returns no text.
 func (t *Tail) since(known int64) (_ history.Log, length int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -55,8 +55,9 @@ func (t *Tail) since(known int64) (_ history.Log, length int64) {
 	return history.Log{Text: text, Omitted: t.written - int64(len(text))}, t.written
 }
 
-// Keep saves the log at once, and then whenever it has grown in an interval. It calls warn for the first
-// save that fails. finish saves the rest, and waits for that no longer than patience.
+// Keep saves the log at once, and then whenever it has grown in an interval. It calls the function warn for the first
+// save that fails, and stops saving after [ErrRefused]. The returned function saves the rest, and waits for that at
+// most for the time that it is given.
 func (t *Tail) Keep(save func(context.Context, history.Log) error, interval time.Duration, warn func(error)) (finish func(patience time.Duration)) {
 	ctx, abandon := context.WithCancel(context.Background())
 	finishing := make(chan struct{})

@@ -10,9 +10,11 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// End records how the run ended. For a failure it returns the complete error for the log, with secrets masked: err, the
-// changes that are unsaved, and the text last, if that is not empty. state names the run's state. It is logged on a
-// line of its own, so that the error begins with what has happened.
+// End records how the run ended. For a failure it returns the complete error for the log, with secrets masked. That
+// error has err, the changes that are unsaved, and at its end the argument last, unless that is empty.
+//
+// The argument state is the name of the run's state. It is logged on a line of its own, so that the error begins with
+// what has happened.
 func (r *Report) End(err error, state, last string) error {
 	r.saver.settle()
 	if err == nil {

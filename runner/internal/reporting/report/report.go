@@ -95,8 +95,8 @@ func (r *Report) Runtime(rt *runtime.Runtime, mirror bool) {
 	r.Save()
 }
 
-// Step records a process that has ended, and saves the result. A later attempt replaces the one
-// before it, if that was started at all.
+// Step records a process that has ended, and saves the result. A repeated attempt replaces the record of the previous
+// attempt, if there is one.
 func (r *Report) Step(name string, exit runtime.Exit, attempt int) {
 	r.saver.settle()
 	s := result.Step{Name: name, Exit: exit.Code, Signal: exit.SignalName(), MaxRSSKiB: exit.MaxRSSKiB, Seconds: result.Seconds(exit.Duration)}
@@ -189,7 +189,7 @@ func (r *Report) Drift(d result.Drift, outside map[string]string) {
 // Refreshed records the summary of a refresh.
 func (r *Report) Refreshed(summary string) { r.locked(func() { r.refresh = summary }) }
 
-// Changed records what an apply or a destroy did. Without changes, the counts of [Report.Begun] stay.
+// Changed records what an apply or a destroy did. If the argument changes is nil, the counts of [Report.Begun] stay.
 func (r *Report) Changed(changes *result.Changes, outputs map[string]runtime.Value) {
 	r.locked(func() {
 		r.doc.Changes = cmp.Or(changes, r.doc.Changes)

@@ -40,9 +40,9 @@ type Store struct {
 // AddStore adds a store, which is used if those before it fail.
 func (r *Report) AddStore(s Store) { r.stores = append(r.stores, s) }
 
-// Folder returns a Store that writes documents into files in dir. With latest, it keeps only the last full result. Like
-// the result, the files survive the end of the process, but not necessarily a crash of the machine: waiting for the
-// disk would delay the writes of the result while resources are being created.
+// Folder returns a Store that writes documents into files in dir. If the argument latest is true, it keeps only the
+// last full result. Like the result, the files survive the end of the process, but not necessarily a crash of the
+// machine: waiting for the disk would delay the writes of the result while resources are being created.
 func Folder(dir, prefix string, latest bool) Store {
 	return Store{Put: func(_ context.Context, kind Kind, document []byte) (string, error) {
 		if err := os.MkdirAll(dir, 0o700); err != nil {

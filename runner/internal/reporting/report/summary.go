@@ -18,9 +18,9 @@ import (
 // shownValue is how many bytes of an output's value are printed. The state has the full value.
 const shownValue = 400
 
-// Summarise prints for a person how the run has ended. Call it after [Report.End]. state is the name of the run's
-// state. stored, which may be nil, describes the state that the backend has now. It goes into the result, unless that
-// already reports an unsaved state.
+// Summarise prints for a person how the run has ended. Call it after [Report.End]. The argument state is the name of
+// the run's state. The argument stored, which may be nil, describes the state that the backend has now. It goes into
+// the result, unless the result already says where the state is.
 func (r *Report) Summarise(w io.Writer, state string, stored *result.State) {
 	r.doc.State = cmp.Or(r.doc.State, stored)
 	fmt.Fprintf(w, "\n%s %s: %s\n", r.doc.Op, state, r.outcome())

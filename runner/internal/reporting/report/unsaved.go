@@ -54,8 +54,8 @@ func (r *Report) Unsaved(changes []runtime.Started) {
 
 func (r *Report) nameList(u *result.Unsaved) { u.Planned = r.listed }
 
-// listUnsaved lists the changes in flight and then those that ended, each newest first. It counts
-// all of them, and names as many as fit into room.
+// listUnsaved lists the changes in flight and then those that ended, each newest first. It counts all of them, and
+// names as many as fit into the slice room.
 func listUnsaved(changes []runtime.Started, room []result.UnsavedResource) *result.Unsaved {
 	if len(changes) == 0 {
 		return nil

@@ -49,7 +49,7 @@ type Tracker struct {
 	released, maybeHeld bool
 }
 
-// New returns a tracker. stale is the ID of a dead holder's lock that the run is to release, or empty.
+// New returns a tracker. The argument stale is the ID of a dead holder's lock that the run is to release, or empty.
 func New(b backend.Backend, steps *step.Runner, stale string) *Tracker {
 	host, _ := os.Hostname() // without one, no lock counts as this run's
 	return &Tracker{backend: b, steps: steps, host: host, stale: stale}

@@ -89,11 +89,11 @@ func (t *Tracker) Reopen(ctx context.Context) error {
 	return check()
 }
 
-// Settle reports the state of the lock after a failed command and the rescue of its state. pushed is true if the rescue
-// has had the lock since, so that the child cannot still hold it.
+// Settle reports the state of the lock after a failed command and the rescue of its state. The argument pushed is true
+// if the rescue has had the lock since, so that the child process cannot still hold it.
 //
 // If the ID of the child's lock was never seen, a lock that this host has taken since the child started is probably the
-// child's. That is not certain, so Settle only warns of it, and does not release it.
+// child's. That is not certain, so Settle only warns of the lock, and does not release it.
 func (t *Tracker) Settle(ctx context.Context, o step.Outcome, pushed bool) {
 	if o.Failure.Reason != result.ReasonLockLost && (t.child.lock == "" || t.holder.ID != t.child.lock) {
 		t.saw(nil) // the lock belongs to another run, which does not matter here

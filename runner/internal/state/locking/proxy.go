@@ -20,7 +20,8 @@ import (
 // Lease is a state lock that is a Kubernetes Lease, so that a launcher can see it.
 type Lease interface {
 	backend.Backend
-	// Acquire takes the lock. If the lock with the ID dead is still held, it takes that over.
+	// Acquire takes the lock. The argument dead is the ID of a dead holder's lock, which Acquire takes over if it is
+	// still held.
 	Acquire(ctx context.Context, own lock.Info, dead string) error
 }
 
@@ -31,7 +32,8 @@ type Lease interface {
 // A run may die too before it has released the real lock. So it lists the dead hosts in the info of its own Lease, for
 // the run after it.
 type Proxy struct {
-	// OfLease tracks the Lease. It gets the ID of a stale Lease from a launcher, or from a [Turn].
+	// OfLease tracks the Lease. It gets the ID of a stale Lease from a launcher, or from the [Turn] of a run with
+	// --unlock-stale.
 	OfLease *Tracker
 
 	lease  Lease
@@ -41,8 +43,8 @@ type Proxy struct {
 	dead []string // the hosts that may still hold the real lock
 }
 
-// NewProxy returns a Proxy that holds lease. stale is the ID of a dead run's Lease, or empty. behind tracks the
-// backend's real lock, and must have no stale lock of its own.
+// NewProxy returns a Proxy that holds the given Lease. The argument stale is the ID of a dead run's Lease, or empty.
+// The argument behind is the tracker of the backend's real lock, and must have no stale lock of its own.
 func NewProxy(lease Lease, stale string, behind *Tracker) *Proxy {
 	return &Proxy{OfLease: New(lease, behind.steps, stale), lease: lease, behind: behind}
 }

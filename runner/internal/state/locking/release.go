@@ -11,9 +11,9 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// release releases the lock id of a dead holder. Every such release goes through it. It checks that id still holds the
-// lock, fences off the holder's late writes, calls check, and only then releases. It leaves the lock alone if that has
-// another ID, or if check returns an error.
+// release releases a dead holder's lock, given its ID. It confirms that the lock still has that ID, blocks the holder's
+// late writes (see [Tracker.fence]), calls the function check, and only then releases. It leaves the lock alone if the
+// lock has another ID, or if the check returns an error.
 func (t *Tracker) release(ctx context.Context, bound timeout.Bound, id string, check func() error, command backend.UnlockFunc) (lock.Unlock, error) {
 	if found := t.compare(ctx, bound, id); found != nil {
 		if found.Outcome != lock.Released {
@@ -29,7 +29,7 @@ func (t *Tracker) release(ctx context.Context, bound timeout.Bound, id string, c
 	return t.backend.Release(ctx, id, command)
 }
 
-// compare returns what releasing the lock id would find, or nil if the lock cannot be seen.
+// compare returns the outcome that a release of the lock with this ID would have, or nil if the lock cannot be seen.
 func (t *Tracker) compare(ctx context.Context, bound timeout.Bound, id string) *lock.Unlock {
 	holder, err := t.look(ctx, bound)
 	if err != nil {
@@ -38,8 +38,8 @@ func (t *Tracker) compare(ctx context.Context, bound timeout.Bound, id string) *
 	return new(backend.Compare(holder, id))
 }
 
-// fence blocks any write of the dead holder of the lock id that is still on its way. A failure only warns, because a
-// late write is rare.
+// fence blocks any write that the dead holder of the lock with this ID has sent, and that is still on its way. A
+// failure only warns, because a late write is rare.
 func (t *Tracker) fence(ctx context.Context, bound timeout.Bound, id string) {
 	ctx, cancel := bound(ctx, t.steps.Stop)
 	defer cancel()

@@ -50,7 +50,7 @@ type Turn struct {
 	recorded  bool   // the record may name this run
 }
 
-// NewTurn returns the Turn for the run whose lock tracker follows.
+// NewTurn returns the Turn of a run. The tracker is the one that follows the run's lock.
 func NewTurn(namespace Namespace, pod Pod, tracker *Tracker) *Turn {
 	tracker.pods = namespace.Phase
 	return &Turn{namespace: namespace, tracker: tracker, pod: pod, run: tfstate.NewUUID()}
@@ -88,8 +88,8 @@ func (t *Turn) Enter(ctx context.Context) error {
 
 // try records this run as the one that works on the state, or returns the pod that it has to wait for.
 //
-// After every write, it reads everything again. If the write has lost a race, that finds the winner. If it has won,
-// that finds a lock which the previous pod took just before it died.
+// After every write, it reads everything again. If the write has lost a race, the second read finds the winner. If the
+// write has won, the second read finds any lock that the previous pod took just before it died.
 func (t *Turn) try(ctx context.Context) (rival string, _ error) {
 	ctx, cancel := t.tracker.steps.Stop.Context(ctx)
 	defer cancel()

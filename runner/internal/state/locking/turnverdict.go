@@ -10,13 +10,13 @@ import (
 // others is what a run with --unlock-stale sees of the other runs with that flag.
 type others struct {
 	record podlease.Record // the pods in the Lease, without this run's own entry
-	phase  lock.PodPhase   // the phase of record.Pod, whose turn it is
+	phase  lock.PodPhase   // the phase of record.Pod, which is the pod that may work on the state now
 	lock   lock.Finding    // the state lock; it counts as foreign unless its host is in record
 }
 
-// rival returns the pod that this run has to wait for, or "". given is the value of --force-unlock, by which a person
-// declares a run dead although its pod lives. A lock that none of the recorded pods holds is left to the [Tracker],
-// which waits for it.
+// rival returns the pod that this run has to wait for, or "". The argument given is the value of --force-unlock, by
+// which a person declares a run dead although its pod lives. A lock that none of the recorded pods holds is left to the
+// [Tracker], which waits for it.
 func (o others) rival(given string) string {
 	holder := o.lock.Lock.Info.Host()
 	switch {
@@ -30,8 +30,8 @@ func (o others) rival(given string) string {
 	return ""
 }
 
-// turnVerdict says whether the run that has the turn is alive, by the same rule that [lock.Judge] applies to the holder
-// of a lock.
+// turnVerdict says whether the run that the Lease names as working on the state is alive. It uses the rule that
+// [lock.Judge] applies to the holder of a lock.
 func (o others) turnVerdict() lock.Verdict {
 	turn := lock.Lock{Holder: o.record.Run, Info: lock.Info{Who: "@" + o.record.Pod}}
 	return lock.Judge(turn, o.record.Has, o.phase)
@@ -42,9 +42,9 @@ func lives(holder lock.Info, phase lock.PodPhase) bool {
 	return lock.Judge(lock.Lock{Holder: holder.ID, Info: holder}, func(string) bool { return true }, phase) == lock.Alive
 }
 
-// earlier returns the pods that stay in the Lease when this run takes its turn, because they may hold the state lock.
-// These are the lock's holder, if it is already listed, and the pod that had the turn, which may have taken the lock
-// after the lock was read.
+// earlier returns the pods that stay in the Lease when this run records itself there, because they may hold the state
+// lock. These are the lock's holder, if it is already listed, and the pod that worked on the state last, which may have
+// taken the lock after the lock was read.
 func (o others) earlier() (pods []string) {
 	holder := o.lock.Lock.Info.Host()
 	if slices.Contains(o.record.Earlier, holder) {

@@ -30,8 +30,8 @@ func (c child) failed(o step.Outcome) child {
 	cut := reason == result.ReasonKilled || reason == result.ReasonCrashed || !o.Concluded()
 	// init takes the lock if there is no state yet
 	mayLock := o.Locks || o.Name == step.Init || !c.lockedAt.IsZero()
-	// The runtimes take the lock before they read the state, and if that fails, they do not mention that
-	// releasing the lock failed too. The answer to a request for the lock may also have been lost.
+	// The runtimes take the lock before they read the state. If that read fails, they do not mention that releasing the
+	// lock has failed too. The answer to a request for the lock may also have been lost.
 	unreleased := reason == result.ReasonBackend || reason != result.ReasonLockLost && o.Output.LeftLock()
 	c.gone, c.mayHaveLeft = o.Exit.GroupGone, cut && mayLock || unreleased
 	c.unanswered = o.Name != step.Init && errors.Is(o.GaveUp, backend.ErrUnanswered)
@@ -70,9 +70,9 @@ func alone(pid int, host, job string) bool {
 	return pid == 1 && job != "" && ok && len(suffix) == 5
 }
 
-// afterCommand returns the outcome of the runtime's force-unlock, which has ended with this exit code and output. now
-// is what a release would find after the command. If it is nil because the lock cannot be seen, the output decides. The
-// result is false if the command really failed.
+// afterCommand returns the outcome of the runtime's force-unlock, which has ended with this exit code and output. The
+// argument now is what a release would find after the command. If it is nil because the lock cannot be seen, the output
+// decides. The second result is false if the command really failed.
 func afterCommand(now *lock.Unlock, exit int, text string) (lock.Unlock, bool) {
 	switch {
 	case now == nil, now.Outcome == lock.Released && exit != 0:

@@ -24,8 +24,8 @@ const glanceAge = time.Second
 // errNotFree is the cause of a wait for the lock that has used up --lock-timeout.
 var errNotFree = errors.New("lock timeout reached")
 
-// Glance checks in the background whether the lock is free, so that the step after init can skip that request. Call
-// done after init; it waits for the answer.
+// Glance checks in the background whether the lock is free, so that the step after init can skip that request. Call the
+// returned function after init; it waits for the answer.
 func (t *Tracker) Glance(ctx context.Context) (done func()) {
 	var glance sync.WaitGroup
 	var freeAt time.Time
@@ -114,8 +114,8 @@ func (t *Tracker) pause(ctx context.Context, o step.Outcome, pause time.Duration
 	return t.admit(ctx, o.Name, true)
 }
 
-// Wait waits until the lock is free, and returns an error if the budget is used up first. If the lock
-// cannot be seen, waiting is left to the runtime, which also has the better message.
+// Wait waits until the lock is free, and returns an error if --lock-timeout is used up first. If the lock cannot be
+// seen, waiting is left to the runtime, which also has the better message.
 func (t *Tracker) Wait(ctx context.Context, name string) error {
 	holder, _ := t.look(ctx, timeout.BeforeStep)
 	if holder == nil {
@@ -125,7 +125,7 @@ func (t *Tracker) Wait(ctx context.Context, name string) error {
 	return t.waitFor(ctx, name, holder)
 }
 
-// waitFor waits until a held lock is free, and subtracts the time from the budget.
+// waitFor waits until a held lock is free, and subtracts the time from what is left of --lock-timeout.
 func (t *Tracker) waitFor(ctx context.Context, name string, holder *lock.Info) error {
 	ctx, cancel := t.steps.Stop.Context(ctx)
 	defer cancel()

@@ -28,7 +28,7 @@ func OfOwnBackend(ctx context.Context, op *operation.Operation, cluster *kuberne
 	outputs, unread := pull(ctx, op.Steps)
 	ctx, cancel := timeout.AfterStep(ctx, op.Steps.Stop)
 	defer cancel()
-	// Without new outputs the old ones go, since they may be wrong by now.
+	// If the new outputs could not be read, this removes the old copy, which may be wrong by now.
 	err := cmp.Or(cluster.KeepOutputs(ctx, outputs), unread)
 	if err != nil && failed == nil {
 		op.Steps.Console.Warn(notCopied, "error", err)

@@ -14,10 +14,10 @@ import (
 
 // These checks are for a backend block that may name another state than the run's other settings.
 
-// checkFormerNamespace is called if the root module's backend block names another namespace than the runner's default,
-// which is namespace. It refuses the run if the default namespace has a state with the same suffix. An earlier release,
-// which ignored the block, may have made that state for this root module, or it may belong to another. Only a person
-// knows.
+// checkFormerNamespace is called if the root module's backend block names another namespace than the runner's default.
+// The argument is that default namespace. It refuses the run if the default namespace has a state with the same suffix.
+// An earlier release, which ignored the block, may have made that state for this root module, or the state may belong
+// to another root module. Only a person knows.
 func (p *Place) checkFormerNamespace(ctx context.Context, namespace string) error {
 	former, err := backend.Choose(p.from.InNamespace(namespace))
 	if err != nil {
@@ -48,7 +48,8 @@ func (p *Place) checkFormerNamespace(ctx context.Context, namespace string) erro
 
 // overrideSuffix warns that the flags override the secret_suffix of the backend block, so that the run uses another
 // state than the block names. With --own-backend, the user probably has a state at the block's suffix, and the run
-// could create everything again. So it refuses that run unless the state which the flags name is non-empty.
+// could create everything again. So with that flag, it refuses the run if the state which the flags name is empty. A
+// dry run and a restore only get the warning.
 func (p *Place) overrideSuffix(ctx context.Context) error {
 	what := fmt.Sprintf("%s sets secret_suffix, but this run uses the %s", p.from.Module.Backend.File, p.Settings)
 	if p.from.OwnBackend && !p.run.DryRun && p.run.Op != naming.Restore {

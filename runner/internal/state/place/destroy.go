@@ -8,8 +8,9 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 )
 
-// WarnOfEmptyDestroy warns if a destroy has found none of its real objects, unless an earlier one may have deleted
-// them. A history or a list of backups that cannot be read counts as empty.
+// WarnOfEmptyDestroy warns if a destroy has found none of its real objects. It stays silent if an earlier destroy may
+// have deleted them: if the run was given a stale lock, or the history has an unfinished destroy. A history or a list
+// of backups that cannot be read counts as empty.
 func (p *Place) WarnOfEmptyDestroy(ctx context.Context, op *operation.Operation) {
 	if !op.FoundNone || op.Locks.HasStale() {
 		return
@@ -22,7 +23,7 @@ func (p *Place) WarnOfEmptyDestroy(ctx context.Context, op *operation.Operation)
 		if history.UnfinishedDestroy(past.Runs) != nil {
 			return
 		}
-		// The emptied state has not been backed up yet.
+		// The emptied state has not been backed up yet, so the newest backup is from before the destroy.
 		copies, _ := p.Cluster.Copies().ListBySuffix(ctx, p.Suffix())
 		if len(copies) > 0 && p.InSecrets() {
 			backup = copies[0].Name

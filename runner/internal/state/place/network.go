@@ -57,8 +57,9 @@ func (p *Place) AwaitNetwork(ctx context.Context) error {
 	return failure.Interrupted(p.steps.Stop, "", "waiting for the pod's network")
 }
 
-// Ask calls ask, which makes requests to the cluster. After a temporary error it calls it again, up to
-// [Run.InitRetries] times. doing describes the requests, for the error of a run that is stopped meanwhile.
+// Ask calls the function ask, which makes requests to the cluster. After a temporary error it calls the function again,
+// up to [Run.InitRetries] times. The argument doing describes the requests, for the error of a run that is stopped
+// meanwhile.
 func (p *Place) Ask(ctx context.Context, doing string, ask func(context.Context) error) error {
 	for retries := 0; ; retries++ {
 		asking, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
@@ -78,8 +79,8 @@ func (p *Place) Ask(ctx context.Context, doing string, ask func(context.Context)
 	}
 }
 
-// AskEarly is like [Place.Ask], for use before [Place.Connect]. It opens a client of its own for ask, and does nothing
-// if the settings known so far lead to no cluster.
+// AskEarly is like [Place.Ask], for use before [Place.Connect]. It opens a client of its own for the function ask. It
+// does nothing in a dry run, or if the settings known so far lead to no cluster.
 func (p *Place) AskEarly(ctx context.Context, doing string, ask func(context.Context, *kubernetes.Backend) error) error {
 	cluster, err := kubernetes.Open(p.Settings, p.dir.Root)
 	if err != nil || p.run.DryRun {

@@ -17,6 +17,9 @@ import (
 // initOwnBackend runs init for a state in the root module's own backend, and records that state's location in the
 // stack's pointer Secret. It stops a run that would use another state than earlier runs did, since that run could
 // create everything again.
+//
+// A plan and a command that only reads record no location. Nor does a drift check or a refresh, if no location is
+// recorded yet and the state has no resources.
 func (p *Place) initOwnBackend(ctx context.Context, op *operation.Operation) error {
 	// Check before taking over the Lease. If the state is in Secrets after all, a stale Lease may be all that protects
 	// it.

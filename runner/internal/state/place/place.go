@@ -2,8 +2,7 @@
 // create everything again. It hides from its callers whether that state is in Secrets or in another backend.
 //
 // With --own-backend, the state is in the backend that the root module declares, and the runner keeps its other data in
-// Secrets. The first of those Secrets is then a pointer, which records the state's location. "The bare runtime" is
-// Terraform or OpenTofu as the user would run it without the runner.
+// Secrets. The first of those Secrets is then a pointer, which records the state's location.
 //
 // A run calls these in order: [Place.ReadFlags], [Place.Choose], [Place.Connect] and [Place.Init].
 package place

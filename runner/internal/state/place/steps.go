@@ -17,7 +17,8 @@ import (
 )
 
 // Track returns the tracker of the state's lock, and the tracker of the Lease that other pods see. They are the same
-// unless the root module keeps its own backend. stale is the ID from --force-unlock, which always refers to the Lease.
+// unless the root module keeps its own backend. The argument stale is the ID from --force-unlock, which always refers
+// to the Lease.
 func (p *Place) Track(stale string) (ofState, ofLease *locking.Tracker) {
 	if !p.IsOwnBackend() {
 		ofState = locking.New(p.Backend, p.steps, stale)
@@ -82,7 +83,8 @@ func (p *Place) StartRelay(ctx context.Context, op *operation.Operation) (stop f
 }
 
 // Run runs the operation's commands. Afterwards it copies the outputs into a Secret for `captf output`, if the state is
-// in the root module's own backend. With evenEncrypted, it also does so for an encrypted state in Secrets.
+// in the root module's own backend. With evenEncrypted, it also does so for an encrypted state in Secrets. A plan and a
+// command that only reads copy nothing.
 func (p *Place) Run(ctx context.Context, op *operation.Operation, evenEncrypted bool) error {
 	mayChangeOutputs := op.Op != naming.Plan && !op.OnlyReads()
 	switch {

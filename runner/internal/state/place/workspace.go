@@ -27,9 +27,9 @@ type selection struct {
 	root      string // the folder of the user's original root module, and not the run's copy
 }
 
-// CheckMounted looks at the user's original root module in origin for signs that Terraform, run there directly, would
-// use another state. It returns an error if the last init there had other backend settings. It also notes a selected
-// workspace, for later checks.
+// CheckMounted looks at the user's original root module, in the folder origin, for signs that Terraform, run there
+// directly, would use another state. It returns an error if the last init there had other backend settings. It also
+// notes a selected workspace, for later checks.
 func (p *Place) CheckMounted(origin string) error {
 	data := cmp.Or(p.getenv("TF_DATA_DIR"), ".terraform")
 	found := selection{workspace: p.getenv("TF_WORKSPACE"), by: "TF_WORKSPACE", root: origin}
@@ -107,9 +107,9 @@ func (p *Place) checkListedWorkspace(ctx context.Context) error {
 var workspaceName = lazyregexp.New(`\b(terraform|tofu)\.workspace\b`)
 
 // GuardWorkspaceName blocks deletes and replacements in an apply if the user has selected another workspace, and the
-// configuration uses terraform.workspace. The run uses the workspace default, so resources that are named after the
-// selected workspace would be replaced, for example in a state that was moved from there. Call it after init, which
-// installs the modules.
+// configuration uses terraform.workspace. The run uses the workspace default, so without the guard it would replace the
+// resources that are named after the selected workspace, for example in a state that was moved from there. Call it
+// after init, which installs the modules.
 func (p *Place) GuardWorkspaceName(op *operation.Operation) {
 	if p.selection.workspace == "" || op.Op != naming.Apply || !op.Root.Mentions(workspaceName()) {
 		return

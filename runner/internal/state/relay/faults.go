@@ -21,7 +21,8 @@ var printedStatus = lazyregexp.New(`(?:HTTP\s+error:|Unexpected\s+HTTP\s+respons
 // faults has the errors of one command's requests, in the order of their statuses.
 type faults []string
 
-// add returns the status for an error. Once all are in use, the last stands for the newest error.
+// add returns the HTTP status that stands for an error, and assigns a new status if the error has none yet. If every
+// status up to lastStatus is in use, the new error takes over lastStatus from the error that had it.
 func (f *faults) add(err error) (status int) {
 	i := slices.Index(*f, err.Error())
 	if i < 0 {

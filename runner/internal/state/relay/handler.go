@@ -73,8 +73,8 @@ func (h *handler) load(ctx context.Context, w http.ResponseWriter) error {
 	return nil
 }
 
-// decompress writes the first gzip member of compressed to w. It ignores what follows, which is a chunk left behind by
-// a larger state.
+// decompress writes the first gzip member of a compressed state to w. It ignores what follows, which is a chunk left
+// behind by a larger state.
 func decompress(w io.Writer, compressed []byte) error {
 	z, err := gzip.NewReader(bytes.NewReader(compressed))
 	if err != nil {
@@ -116,8 +116,8 @@ func (h *handler) lock(ctx context.Context, w http.ResponseWriter, body io.Reade
 }
 
 // unlock serves an UNLOCK request. If somebody has broken the lock, it fails with the same text as the kubernetes
-// backend. It checks the holder before it releases, because afterwards a broken lock could not be told from a retried
-// release whose first answer was lost.
+// backend. It checks the holder before it releases the lock. Afterwards, a lock that somebody has broken would look the
+// same as a release that has succeeded and was retried because its answer was lost.
 func (h *handler) unlock(ctx context.Context, body io.Reader) error {
 	own, err := readInfo(body)
 	if err != nil {

@@ -45,8 +45,8 @@ type patience struct {
 	spentAfterStop time.Duration // the time that requests with a failure have taken since the stop
 }
 
-// repeat calls request until it succeeds, fails for good, or the time is up, and returns the last error. request must
-// be safe to repeat, because an earlier try may have been carried out although no answer came.
+// repeat calls the function request until it succeeds, fails for good, or the time is up, and returns the last error.
+// The request must be safe to repeat, because an earlier try may have been carried out although no answer came.
 func (p *patience) repeat(ctx context.Context, request func(context.Context) error) (last error) {
 	began, budget := time.Now(), p.stop.Budget()
 	leftAfterStop := budget/stopParts - p.spentAfterStop
@@ -80,7 +80,8 @@ func (p *patience) repeat(ctx context.Context, request func(context.Context) err
 	return last
 }
 
-// try makes a request once, and notes whether there is an outage. before is the error of the try before, or nil.
+// try makes a request once, and notes whether there is an outage. The argument before is the error of the previous try,
+// or nil.
 func (p *patience) try(ctx context.Context, request func(context.Context) error, before error) error {
 	ctx, cancel := context.WithTimeout(ctx, tryTime)
 	defer cancel()

@@ -24,11 +24,12 @@ type settings struct {
 }
 
 // redirect makes the next command use the relay. It sets aside the file in which init has recorded the backend, and
-// writes one that names an http backend at address.
+// writes one that names an http backend at the given address.
 //
 // A runtime uses whatever that file says, as long as its hash is that of the root module's backend block. It does not
 // compare the backend types. That is not documented, so a command that fails without a request to the relay is run
-// again without it. The variables TF_HTTP_* cannot be used instead, because terraform_remote_state reads them too.
+// again without the relay. The variables TF_HTTP_* cannot be used instead, because terraform_remote_state reads them
+// too.
 func redirect(dir *workdir.Dir, address, password string) error {
 	recorded, err := os.ReadFile(dir.Configured())
 	if err != nil {

@@ -24,13 +24,13 @@ func SaveDenied(out *runtime.Output) bool {
 		lacksRight().MatchString(causes[0].Detail) && !overQuota().MatchString(causes[0].Detail)
 }
 
-// DropIfUnchanged discards the state that a refresh could not save, if the backend still has the lineage and serial in
-// read. It reports whether it has done so.
+// DropIfUnchanged discards the state that a refresh could not save, if the stored state still has the given lineage and
+// serial. It reports whether it has done so.
 func (s *Saver) DropIfUnchanged(ctx context.Context, read tfstate.Header) bool {
 	stored := s.pull(ctx) // nil unless it is whole
 	isUnchanged := stored != nil && tfstate.ReadHeader(bytes.NewReader(stored)) == read
 	if isUnchanged {
-		s.removeErrored() // or the next run in this directory would push it
+		s.removeErrored() // if the file stayed, the next run in this directory would push it
 	}
 	return isUnchanged
 }

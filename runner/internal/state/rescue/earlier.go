@@ -31,8 +31,8 @@ func (s *Saver) PushEarlier(ctx context.Context) error {
 	return nil
 }
 
-// pushFile pushes the file with an unsaved state of an earlier run, and then removes it. An error means that it still
-// has to be pushed.
+// pushFile pushes the file with an unsaved state of an earlier run, and then removes the file. An incomplete file, or
+// one that the backend refuses, stays and causes only a warning. An error means that the run must not go on.
 func (s *Saver) pushFile(ctx context.Context, path string) error {
 	if err := s.checkBackend(path); err != nil {
 		return err
@@ -128,8 +128,8 @@ func (s *Saver) pushWhenFree(ctx context.Context, state tfstate.File) error {
 	return s.push(ctx, state)
 }
 
-// checkBackend returns an error if the unsaved state in the file kept belongs to another backend or workspace than the
-// one that init has configured. If that backend is empty, it would accept the foreign state as its first.
+// checkBackend returns an error if the unsaved state in the given file belongs to another backend or workspace than the
+// one that init has configured. If the configured backend is empty, it would accept the foreign state as its first.
 func (s *Saver) checkBackend(kept string) error {
 	noted, now := backend.Configured(workdir.BackendNote(kept)), backend.Configured(s.dir.Configured())
 	workspace, _ := os.ReadFile(workdir.WorkspaceNote(kept))

@@ -224,7 +224,7 @@ func (s *Saver) keepSomewhere(state tfstate.File) (where string) {
 			s.steps.Console.Warn("rescue: the state could not be written to a local folder", "error", err)
 			continue
 		}
-		s.removeErrored() // two copies would be pushed one after the other
+		s.removeErrored() // if the runtime's copy stayed, both copies would be pushed one after the other
 		s.steps.Report.State(located(state, result.SavedLost, where))
 		s.steps.Report.Save()
 		return where

@@ -72,8 +72,8 @@ func completed(c runtime.Started) bool { return c.Ended && !c.Failed }
 func made(c runtime.Started) bool { return completed(c) && c.Action == plan.Create }
 
 // unproven returns the changes of a command that may be missing from a saved state. If the command did not end in an
-// orderly way, each change needs proof. A create is proven if the state has its new ID, and a delete if the state no
-// longer has the old ID. An update cannot be proven.
+// orderly way, each change needs proof. A create is proven if the state has its new ID and no taint, and a delete if
+// the state no longer has the old ID. An update cannot be proven.
 func unproven(o step.Outcome, state tfstate.File) []runtime.Started {
 	if o.Concluded() || state.Instances == nil {
 		return o.Unsaved()

@@ -42,8 +42,8 @@ func AfterStep(ctx context.Context, stop *runtime.Stop) (context.Context, contex
 }
 
 // Share returns a context for work that continues after the run was asked to stop, such as the rescue of a state. It
-// ignores the cancellation of ctx, and ends after d. Once a stop is requested, it ends at the latest after the fraction
-// share of the stop budget that remains then.
+// ignores the cancellation of ctx, and ends after d. Once a stop is requested, it also ends when a fraction of the
+// remaining stop budget has passed. The argument share is that fraction.
 func Share(ctx context.Context, stop *runtime.Stop, d time.Duration, share float64) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), d)
 	unhook := stop.AfterFunc(func() {
@@ -73,8 +73,8 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// Backoff returns pauses between attempts that grow by half each time, up to most. They never
-// end: a context or a number of attempts has to limit them.
+// Backoff returns pauses between attempts that grow by half each time, from the first duration up to the second. They
+// never end: a context or a number of attempts has to limit them.
 func Backoff(first, most time.Duration) backoff.BackOff {
 	return backoff.NewExponentialBackOff(backoff.WithInitialInterval(first), backoff.WithMaxInterval(most), backoff.WithMaxElapsedTime(0))
 }
