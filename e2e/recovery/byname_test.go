@@ -56,6 +56,12 @@ func TestCreateBehindASlowSaveIsAdoptedByItsName(t *testing.T) {
 		})
 		l.KillPod(t)
 
+		if !testing.Short() { // the account may not list CustomResourceDefinitions, so nothing shows the object's age
+			asked := s.Must(t, result.ExitPerson, "apply", s.nextJob(t, "--target", "kubernetes_config_map_v1.second")...)
+			if !strings.Contains(asked.Stderr, "got no list") {
+				t.Errorf("want the reason for the missing age\n%s", asked)
+			}
+		}
 		o := s.Must(t, 0, "apply", s.nextJob(t, "--adopt-by-name", "--on-unknown=stop", "--target", "kubernetes_config_map_v1.second")...)
 		wantRecovery(t, o, result.Recovery{Found: 1})
 		harness.CheckText(t, o.Stderr, []string{"only because it has the planned name", "id=" + s.kube.Object.Namespace + "/b-0"})
