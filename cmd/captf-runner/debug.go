@@ -62,8 +62,8 @@ func debugRoot(args, environ []string, stdout, stderr io.Writer) (code int) {
 }
 
 // withPrivate returns args and environ with the flags and variables from the file that [runflag.EnvPrivate] names, if
-// that is set. captf debug uses the file for the inputs of a Job that it cannot pass on a command line, or not in
-// secret.
+// that variable is set. captf debug uses the file for the inputs of a Job that a command line cannot carry, or would
+// expose.
 func withPrivate(args, environ []string) (_, _ []string, _ error) {
 	file, _ := lookup(environ, runflag.EnvPrivate)
 	if file == "" {

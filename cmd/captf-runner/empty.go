@@ -39,7 +39,8 @@ var guards = map[runflag.Flag][]naming.Op{
 	runflag.RestoreResources: {naming.Restore},
 }
 
-// applies reports whether a run of this operation, local or not, takes the flag at all.
+// applies reports whether the flag f has any effect on a run of the operation op. The parameter local is true for a run
+// with --local.
 func applies(f runflag.Flag, op naming.Op, local bool) bool {
 	switch f {
 	case runflag.State:
@@ -83,7 +84,7 @@ func isEmptyVariable(fl *flag.Flag, value string) bool {
 	return len(elements) == 0 || slices.Contains(elements, "")
 }
 
-// check returns an error if a flag is empty that applies to this run and is not [harmless].
+// check returns an error for the first empty flag that applies to this run. The flags in [harmless] may be empty.
 func (e emptyValues) check(op naming.Op, local bool) error {
 	for _, name := range slices.Sorted(maps.Keys(runflag.All)) {
 		f := runflag.All[name]

@@ -109,9 +109,9 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	return f
 }
 
-// parseFlags reads the environment first, then the arguments, which take precedence. It continues
-// after an error, so that --op and --result take effect wherever they are, and returns the first
-// error. It leaves what follows a -- in f.Args.
+// parseFlags reads the environment first, then the arguments, which take precedence. It continues after an error, so
+// that --op and --result take effect wherever they are, and returns the first error. The arguments after a "--" are
+// left in f.Args.
 func parseFlags(f *flag.FlagSet, args, environ []string) error {
 	err := parseEnv(f, environ)
 	empty := noteEmptyValues(f, environ)

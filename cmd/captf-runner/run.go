@@ -82,8 +82,8 @@ func execute(o runner.Options, signals chan os.Signal, environ []string, stdout,
 	return res.ExitCode()
 }
 
-// refuse reports a wrong command line. It also writes a result, which is all that the creator of
-// the Job reads.
+// refuse reports a wrong command line. It also writes a result, which is all that the creator of the Job reads. A dry
+// run gets no result, and neither does a local run without --result.
 func refuse(o runner.Options, err error, stderr io.Writer) int {
 	fmt.Fprintf(stderr, "captf-runner run: %v (captf-runner run -h lists the flags)\n", err)
 	_ = o.ClearPlanJSON() // ignore this error, since the usage error is the one to report
@@ -106,8 +106,8 @@ func reportPanic(code *int, stderr io.Writer) {
 	}
 }
 
-// dropOwnEnvironment unsets, in the runner's own process, the environment variables that its children must not get. A
-// library that reads the process's environment could otherwise pass them on.
+// dropOwnEnvironment unsets, in the runner's own process, the environment variables that its children must not get.
+// Otherwise a library that starts a child with the process's environment could pass them on.
 func dropOwnEnvironment(environ []string) {
 	for _, name := range runtime.NewEnviron(environ, nil).Dropped {
 		os.Unsetenv(name)

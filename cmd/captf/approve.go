@@ -109,7 +109,8 @@ func (w workspace) awaitsApproval() error {
 	return nil
 }
 
-// confirms asks a question. The end of the input and an interrupt mean no.
+// confirms asks a question, and reports whether the user has typed "yes". The end of the input and an interrupt mean
+// no.
 func (a *app) confirms(ctx context.Context, question string) bool {
 	fmt.Fprint(a.streams.ErrOut, question)
 	answer := make(chan string, 1)

@@ -46,8 +46,8 @@ func (b bareState) command(words string, more ...string) string {
 }
 
 // orBare takes the error of a search for the stack with this suffix. If the error says that there is no such stack, but
-// a state, a lock or a rescue set exists under the suffix, orBare returns a [bareState] instead. Otherwise it returns
-// err.
+// a state, a lock or a rescue set exists under the suffix, orBare returns a [bareState], the error for a state that
+// belongs to no stack. Otherwise it returns err.
 func (cl *cluster) orBare(ctx context.Context, suffix string, err error) error {
 	found, isMisplaced := errors.AsType[inventory.Misplaced](err)
 	hasNoOwner := errors.As(err, new(inventory.NoMatch)) || (isMisplaced && found.Labelled.Validate() != nil)
@@ -86,8 +86,8 @@ func (a *app) noteBareStates(ctx context.Context, cl *cluster, isListed func(nam
 	return err
 }
 
-// source reads the state's Secrets by their names, since their labels are not known. It returns an error if the state
-// is damaged.
+// source reads the state's Secrets by their names, since their labels are not known. It returns an error if a request
+// fails or the state is damaged.
 func (b bareState) source(ctx context.Context) (state.Source, error) {
 	source := state.Source{Suffix: b.suffix}
 	for part := range state.MaxChunks {

@@ -81,8 +81,8 @@ type cluster struct {
 	namespace string
 	client    kubernetes.Interface
 	launch.Clients
-	// listing is true if the stacks come from a list and not from an argument. A missing state then needs no "did you
-	// mean".
+	// listing is true if the stacks come from a list and not from an argument. The message about a missing state then
+	// needs no suggestion of similar names.
 	listing bool
 	// typed is the STACK argument as the user has typed it. It is empty for a list, and if the user has given a suffix.
 	typed string
@@ -145,7 +145,7 @@ func withAdvice(err error) error {
 	return err
 }
 
-// silent returns the reason if the cluster does not answer, times out, or rejects this user's
+// silent returns the cause of err if the cluster cannot be reached, times out, is overloaded, or rejects this user's
 // login. For any other error it returns nil.
 func silent(err error) error {
 	var request *url.Error

@@ -53,7 +53,8 @@ func (a *app) newRescueCommand() *cobra.Command {
 	return a.newCopiesCommand("rescue", "List rescue sets: states that runs could not save in their backend", isRescue)
 }
 
-// newCopiesCommand returns a command that lists a stack's backups and rescue sets. only filters them, and may be nil.
+// newCopiesCommand returns a command that lists a stack's backups and rescue sets. If the filter in the last parameter
+// is not nil, the command lists just the copies for which it returns true.
 func (a *app) newCopiesCommand(name, short string, only func(copies.Set) bool) *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{

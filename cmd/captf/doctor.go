@@ -153,8 +153,8 @@ func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.
 	}
 	seen.Runs, seen.RunsErr = cl.Look(ctx, o)
 	stack, err := cl.inventory().FindStack(ctx, inventory.Target{Kind: o.Kind, Name: o.Name})
-	// Ignore an error: other findings already say that the stack has nothing, or that its Secrets or Jobs cannot be
-	// listed.
+	// Ignore an error of FindStack: other findings already say that nothing is stored for the stack, or that its
+	// Secrets or Jobs cannot be listed.
 	if err == nil {
 		seen.RunsErr = cmp.Or(seen.RunsErr, cl.observeJobs(ctx, stack, &seen))
 	}
@@ -163,8 +163,8 @@ func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.
 	return seen
 }
 
-// observeJobs adds to seen the stack's history, its approvals, and the facts about a stopped run, from which the doctor
-// advises how to go on. seen.Runs must be set already.
+// observeJobs stores three things in *seen: the stack's history, its approvals, and the facts about a stopped run. From
+// these the doctor advises how to go on. seen.Runs must be set already.
 func (cl *cluster) observeJobs(ctx context.Context, stack *inventory.Stack, seen *doctor.Observed) error {
 	st, err := cl.standingOf(ctx, stack, seen.Runs)
 	if err != nil {

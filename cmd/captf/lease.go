@@ -127,9 +127,9 @@ func (cl *cluster) allLeases(ctx context.Context, now time.Time) ([]leaseView, e
 	return views, nil
 }
 
-// leasesOf returns the leases that a stack's next Job may have to wait for, each with its status: the stack's run
-// lease, the lease of its Cluster API cluster and, for the stack of a cluster, the run leases of machines that are
-// being changed. It leaves out those that do not exist.
+// leasesOf returns the leases that a stack's next Job may have to wait for, each with its status. These are the stack's
+// run lease and the lease of its Cluster API cluster. For the stack of a cluster, they include the run leases of the
+// machines that are being changed. A lease that does not exist is left out.
 func (cl *cluster) leasesOf(ctx context.Context, o naming.Object, now time.Time) ([]leaseView, error) {
 	names := []string{naming.RunLease(naming.Suffix(o))}
 	if o.Cluster != "" {

@@ -59,7 +59,8 @@ func (a *app) newStateListCommand() *cobra.Command {
 	return c
 }
 
-// listIn lists the chosen namespace, or all of them. An empty list is an error if the namespace does not exist.
+// listIn calls the function list for the chosen namespace, or for all namespaces. If the result is empty and the
+// namespace does not exist, it returns an error.
 func listIn[View any](ctx context.Context, a *app, allNamespaces bool, list func(*cluster) ([]View, error)) ([]View, error) {
 	cl, err := a.connect()
 	if err != nil {

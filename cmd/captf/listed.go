@@ -13,10 +13,12 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// listedSecrets is a Secrets client that answers List calls from a single list of the namespace's metadata, made in
-// advance. The API server goes through the whole namespace for each list, so reading n states would otherwise cost n².
-// Only the Secrets of a state are returned with their data. Those of backups and rescue sets have none, and are read by
-// name if their content matters.
+// listedSecrets is a Secrets client that answers the List calls for states, backups and rescue sets from a single list
+// of the namespace's metadata, made in advance. The API server goes through the whole namespace for each list, so
+// reading n states would otherwise cost n².
+//
+// List returns only the Secrets of a state with their data. It returns the Secrets of backups and rescue sets without
+// data, and callers get them by name if their content matters.
 type listedSecrets struct {
 	launch.Secrets
 	names map[string]bool

@@ -19,8 +19,8 @@ import (
 // podPoll is the interval at which logs -f looks whether a pod has started.
 const podPoll = time.Second
 
-// awaitPod waits until the pod of a run is running, and returns its name. If the run ends first, the name
-// is empty. reread returns the run as it is now.
+// awaitPod waits until the pod of a run is running, and returns its name. If the run ends first, the name is empty.
+// Between two looks for the pod, it calls the function reread to get the run's current status.
 func (a *app) awaitPod(ctx context.Context, cl *cluster, run runView, reread func() (runView, error)) (string, runView, error) {
 	ofJob := metav1.ListOptions{LabelSelector: batchv1.JobNameLabel + "=" + run.Job}
 	for first := true; run.Outcome == history.Running; first = false {

@@ -20,7 +20,7 @@ import (
 )
 
 // known returns an error if nothing exists for a stack, not even a lock Lease, because the name or the namespace is
-// then probably wrong. If the user may not look for a state, it returns nil, since one may exist.
+// then probably wrong. If the user may not look for a state, it returns nil, since a state may exist.
 func (cl *cluster) known(ctx context.Context, o naming.Object, found lock.Finding) error {
 	if found.Lock.ResourceVersion != "" {
 		return nil

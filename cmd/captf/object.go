@@ -55,8 +55,8 @@ func (f *objectFlags) target(args []string) (inventory.Target, error) {
 	return inventory.ParseTarget(args[0])
 }
 
-// object connects to the cluster, and finds the stack that the command line names. For the suffix of a state that
-// belongs to no stack, the error is a [bareState].
+// object connects to the cluster, and finds the stack that the command line names. If the command line gives the suffix
+// of a state that belongs to no stack, the error is a [bareState].
 func (a *app) object(ctx context.Context, f *objectFlags, args []string) (*cluster, naming.Object, error) {
 	t, err := f.target(args)
 	if err != nil {

@@ -24,7 +24,7 @@ const (
 	asWide = "wide"
 )
 
-// flags adds -o. more are additional formats besides JSON and YAML.
+// flags adds the flag -o to c. It accepts json, yaml, and any further formats that are passed.
 func (o *output) flags(c *cobra.Command, more ...string) {
 	o.formats = append([]string{asJSON, asYAML}, more...)
 	c.Flags().StringVarP(&o.format, "output", "o", "", "output format: "+strings.Join(o.formats, ", ")+" (default: text)")
@@ -41,7 +41,8 @@ func (o *output) listFlags(c *cobra.Command, more ...string) {
 
 func (o *output) wide() bool { return o.format == asWide }
 
-// print writes v as JSON or YAML if -o asks for that. Otherwise it calls people, which writes the text form.
+// print writes v as JSON or YAML if -o asks for that. Otherwise it calls the function in its last parameter, which
+// writes the text form for people.
 func (a *app) print(o *output, v any, people func() error) error {
 	switch o.format {
 	case asJSON:
@@ -60,8 +61,8 @@ func (a *app) print(o *output, v any, people func() error) error {
 // fields prints names and their values.
 func (a *app) fields(rows [][]string) error { return table.Write(a.streams.Out, nil, rows) }
 
-// list prints rows under a heading. If there are no rows, it prints the message none instead. That goes to stderr, as
-// in kubectl, so that no script takes it for a row.
+// list prints rows under a heading. If there are no rows, it prints the message in its last parameter instead. That
+// message goes to stderr, as in kubectl, so that no script takes it for a row.
 func (a *app) list(o *output, heading []string, rows [][]string, none string) error {
 	switch {
 	case len(rows) == 0:

@@ -15,9 +15,9 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// withPods returns the history with the status of the users' own Jobs that have not recorded their end, which it takes
-// from their pods. It fetches each pod by a list with a field selector, because a user of captf status may lack the
-// right to get pods. For a user who may not list them either, the outcome of such a run is unknown.
+// withPods returns the history with the current status of each run of a user's own Job that has not recorded its end.
+// It takes that status from the run's pod. It fetches each pod by a list with a field selector, because a user of captf
+// status may lack the right to get pods. If the user may not list pods either, the run's outcome is Unknown.
 func (cl *cluster) withPods(ctx context.Context, namespace string, h history.History) (history.History, error) {
 	pods, reasons := map[string]history.Pod{}, map[string]string{}
 	for _, r := range h.Runs {
@@ -92,9 +92,9 @@ func plainPlans(h history.History) (runs []launch.Run) {
 	return runs
 }
 
-// plainAwaitsRecovery reports whether the diff in the named Secret is from a plan of a user's own Job that got no hash,
-// because a recovery has to run first. Only the newest run with that Secret counts, because a later Job of the same
-// name replaces the diff.
+// plainAwaitsRecovery takes the name of a Secret with the diff of a plan. It reports whether a user's own Job made that
+// plan, and the plan got no hash because a recovery has to run first. Only the newest run with that Secret counts,
+// because a later Job of the same name replaces the diff.
 func plainAwaitsRecovery(h history.History, secret string) bool {
 	for _, r := range slices.Backward(h.Runs) {
 		if r.Plain != nil && r.Plan != nil && naming.PlanSecret(r.Job) == secret {

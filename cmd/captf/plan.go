@@ -122,10 +122,11 @@ func (a *app) addFate(ctx context.Context, p *shownPlan, which *objectFlags, arg
 }
 
 // fate returns the Job that has applied this plan, and the newest plan Job if that came later and has failed. Either
-// may be "". runs must be sorted oldest first. Only what follows the last run that has made this plan counts.
+// may be "". runs must be sorted oldest first. If several runs have made this same plan, only what follows the last of
+// them counts.
 func (p shownPlan) fate(runs []launch.Run) (appliedBy, laterFailure string) {
 	planned := false
-	p2 := "" // the plan's hash in the older p2 format, which an apply reports if it was approved by that
+	p2 := "" // the plan's hash in the older p2 format; an apply that was approved with that hash reports it
 	for _, r := range runs {
 		if r.Outcome == nil {
 			continue

@@ -101,9 +101,9 @@ func (a *app) push(ctx context.Context, flags *pushFlags, args []string) error {
 	return err
 }
 
-// describeTwin returns the warnings about another stack whose state has the same lineage as the pushed one, and so
-// probably the same resources. They also say whether its journal was copied along, and whether only that other stack
-// requires an approval.
+// describeTwin returns the warnings about another stack whose state has the same lineage as the pushed state, and so
+// probably the same resources. The warnings also say whether the other stack's journal was copied to this stack, and
+// whether only the other stack requires an approval.
 func (cl *cluster) describeTwin(twin push.Twin) []string {
 	name, target := twin.Names()
 	lines := []string{fmt.Sprintf("warning: the state of %s has the same lineage, so a destroy of one may take the resources of the other; "+
@@ -120,8 +120,8 @@ func (cl *cluster) describeTwin(twin push.Twin) []string {
 	return lines
 }
 
-// countResources returns a text such as "3 resources". If count or for_each makes the number of instances in the state
-// plain differ from that, it adds "with 5 instances".
+// countResources returns a text such as "3 resources". The parameter plain is the state as JSON. If count or for_each
+// makes its number of instances differ from the number of resources, the text ends with "with 5 instances" or the like.
 func countResources(resources int, plain []byte) string {
 	text := fmt.Sprintf("%d %s", resources, plural.Of("resource", resources))
 	objects, err := tfstate.Objects(plain)

@@ -80,8 +80,9 @@ from it. The updates and actions that were interrupted follow. This command neve
 	return c
 }
 
-// recordsOf returns the journal and the record of approvals that captf state recover works on: those of the stack, or
-// of the journal in file if that is set. stop says why the last run has stopped, if the history has that.
+// recordsOf returns the journal and the record of approvals that captf state recover works on. They are the stack's,
+// unless file is set, which is the path of a local journal. The result stop says why the last run has stopped, if the
+// history has that.
 func (a *app) recordsOf(ctx context.Context, file string, which *objectFlags, args []string) (_ question.Records, stop *result.Error, _ error) {
 	if file != "" {
 		beside := journal.File(approval.FileName(strings.TrimSuffix(file, ".journal")))
@@ -135,7 +136,7 @@ func (e *recoverEdits) record(ctx context.Context, records question.Records) err
 }
 
 // entryView is one row of captf state recover: an entry of the journal, an interrupted update or action, or a rescued
-// state. Only the last has no Address.
+// state. The row of a rescued state has no Address.
 type entryView struct {
 	Address string    `json:"address,omitempty"`
 	Status  string    `json:"status"`

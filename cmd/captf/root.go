@@ -104,7 +104,8 @@ func (a *app) run(ctx context.Context, args []string) int {
 	return cmdline.Report(a.streams.ErrOut, c.CommandPath(), c.UseLine(), err, withAdvice)
 }
 
-// exactArgs returns a check that a command has exactly n arguments. what describes them in the usage error.
+// exactArgs returns a check that a command has exactly n arguments. The parameter what describes the wanted arguments
+// in the usage error.
 func exactArgs(n int, what string) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error { return cmdline.CheckArgs(args, n, what) }
 }

@@ -47,8 +47,9 @@ func (a *app) open(ctx context.Context, flags *sourceFlags, arg string) (io.Read
 	return nil, fmt.Errorf("%w (and there is no file %s)", err, arg)
 }
 
-// isObject reports whether a SOURCE argument names a stack rather than a file. An existing file or folder wins, unless
-// the argument begins with a known kind, as in tc/prod. Such a file has to be written with a leading ./.
+// isObject reports whether a SOURCE argument names a stack rather than a file. An argument that begins with a known
+// kind, as in tc/prod, always names a stack, so a file with that path has to be written as ./tc/prod. For any other
+// argument, an existing file or folder wins.
 func isObject(arg string) bool {
 	_, errTarget := inventory.ParseTarget(arg)
 	_, errFile := os.Stat(arg)

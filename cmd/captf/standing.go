@@ -24,7 +24,8 @@ type standing struct {
 	history.Summary
 	// destroyed is when the state was deleted, if there is no new one.
 	destroyed time.Time
-	// problem says why the history cannot be read, if so. The other fields are then based on the Jobs alone.
+	// problem says why the history cannot be read, and is empty if it can. With a problem, the other fields are based
+	// on the Jobs alone.
 	problem string
 	// stopped has the facts about a run that has stopped unfinished, and is nil if there is none. unread has an error
 	// for each of those facts that could not be read.
@@ -32,8 +33,8 @@ type standing struct {
 	unread  []error
 }
 
-// standingOf works out the condition of a stack from its history, its Jobs and their pods. judged has the outcomes of
-// Jobs that have ended but are not recorded yet, as [cluster.judgeUnrecorded] returns them.
+// standingOf works out the condition of a stack from its history, its Jobs and their pods. The parameter judged has the
+// outcomes of Jobs that have ended but are not recorded yet, as [cluster.judgeUnrecorded] returns them.
 func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []launch.Run) (st standing, err error) {
 	var digest history.History
 	if s.History != nil {
@@ -139,7 +140,8 @@ func (cl *cluster) judgeUnrecorded(ctx context.Context, s *inventory.Stack) ([]l
 	return runs, err
 }
 
-// takeOutcomes gives each run whose outcome is not recorded yet the outcome that the same Job has in judged.
+// takeOutcomes fills in the outcome of each run that has ended but is not recorded yet. It takes the outcome from the
+// same Job in the list judged, which comes from [cluster.judgeUnrecorded].
 func takeOutcomes(runs []history.Run, judged []launch.Run) {
 	for _, r := range judged {
 		i := slices.IndexFunc(runs, func(job history.Run) bool { return job.UID == string(r.UID) && job.Unrecorded() })

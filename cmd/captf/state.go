@@ -72,8 +72,8 @@ type outputView struct {
 	Sensitive bool   `json:"sensitive"`
 }
 
-// readState reads a stack's state, and checks it as a controller would that knows of no Job. unknown is the error with
-// which the lookup of the stack's Cluster API cluster has failed, or nil. A problem with the state itself goes into the
+// readState reads a stack's state, and checks it in the way of a controller that knows of no Job. The parameter unknown
+// is the error from looking up the stack's Cluster API cluster, or nil. A problem with the state itself goes into the
 // view, and only other errors are returned.
 func (cl *cluster) readState(ctx context.Context, o naming.Object, unknown error) (stateView, error) {
 	v := stateView{
@@ -102,9 +102,10 @@ func (v *stateView) setReading(sum *state.Summary, encrypted bool, err error) {
 	}
 }
 
-// checkLabels returns an error if Jobs would not find the state by its labels. unknown is the error with which the
-// lookup of the stack's Cluster API cluster has failed, or nil. If the labels name several clusters, some are certainly
-// wrong. After any other such error, the labels cannot be checked.
+// checkLabels returns an error if Jobs would not find the state by its labels. The parameter unknown is the error from
+// looking up the stack's Cluster API cluster, or nil. If that error says that the labels name several clusters, some
+// labels are certainly wrong. After any other error of the lookup, the labels cannot be checked, and checkLabels
+// returns nil.
 func checkLabels(set *chunks.Set, unknown error) error {
 	switch {
 	case unknown == nil:
@@ -115,7 +116,8 @@ func checkLabels(set *chunks.Set, unknown error) error {
 	return nil
 }
 
-// nextForState returns what to do about an unreadable state, and whether that repairs it.
+// nextForState returns the advice for a state that cannot be read. The result cure is true if following the advice
+// repairs the state.
 func (cl *cluster) nextForState(ctx context.Context, set *chunks.Set, err error) (next string, cure bool) {
 	o := set.Object
 	doctor := fmt.Sprintf("%s doctor %s -n %s", cl.captf, cl.name(o), o.Namespace)

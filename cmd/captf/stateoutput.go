@@ -113,12 +113,12 @@ func (a *app) readOutputs(ctx context.Context, which *sourceFlags, object []stri
 	return sum.Outputs, nil
 }
 
-// copiedOutputs returns the outputs of a state that captf cannot read, from the copy that a Job has made of them. none
-// is the error which says that the state is encrypted or in another backend. If there is no current copy, the returned
-// error wraps it.
+// copiedOutputs returns the outputs of a state that captf cannot read, from the copy that a Job has made of them. The
+// last parameter is the error which says that the state is encrypted or in another backend. If there is no current
+// copy, the returned error wraps that error.
 //
-// The copy has no values for sensitive outputs. Asking for one by name is an error, and JSON and YAML leave them out
-// with a warning.
+// The copy has no values for sensitive outputs. Asking for a sensitive output by name is an error, and JSON and YAML
+// leave them out with a warning.
 func (a *app) copiedOutputs(ctx context.Context, f *outputFlags, object, name []string, none error) (map[string]state.Output, error) {
 	cl, o, err := a.object(ctx, &f.objectFlags, object)
 	suffix, copier := naming.Suffix(o), "launch drift"

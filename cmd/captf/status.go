@@ -83,7 +83,7 @@ func (a *app) newStatusCommand() *cobra.Command {
 
 // status returns the rows for all stacks of the namespace. That takes three list requests, and a fourth if a run may be
 // waiting for an approval. A stack needs further requests only if its Job is running or has ended unrecorded, if its
-// apply or destroy has stopped, or if it has an interrupted update.
+// apply or destroy has stopped, if a run could not save its state, or if it has an interrupted update.
 func (cl *cluster) status(ctx context.Context) ([]statusView, error) {
 	stacks, err := cl.inventory().Stacks(ctx)
 	if err != nil {

@@ -32,7 +32,7 @@ var equivalents = map[string]string{
 	"watch":                  "launch attach STACK",
 }
 
-// unknown reports a missing or unknown subcommand.
+// unknown returns the usage error for an unknown subcommand. If no subcommand is given, it prints the help instead.
 func (a *app) unknown(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return c.Help()

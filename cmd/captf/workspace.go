@@ -69,7 +69,7 @@ func (cl *cluster) orWorkspace(ctx context.Context, arg string, noMatch error) (
 }
 
 // conditions returns the status conditions of the Workspace that has the stack's name, or nil if there is none. It also
-// looks for a stack of captf launch, because a Workspace may have taken that over.
+// looks for that Workspace if the stack is one of captf launch, because a Workspace may have taken the stack over.
 func (cl *cluster) conditions(ctx context.Context, o naming.Object) ([]metav1.Condition, error) {
 	if o.Kind != workspaceKind && o.Kind != naming.Cluster {
 		return nil, nil

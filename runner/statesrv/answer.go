@@ -72,9 +72,9 @@ func headerText(s string) string {
 	return strings.ToValidUTF8(s[:min(len(s), 1024)], "")
 }
 
-// ExplainErrors adds [ErrorHeader] to error responses of next that lack it, such as those of
-// net/http itself. It answers a path that does not exist with 400: the runtimes take 404 for a state
-// that was never written, create everything, and then cannot save it.
+// ExplainErrors wraps a handler, and adds [ErrorHeader] to the error responses that lack it, such as those of net/http
+// itself. It answers a path that does not exist with 400. Terraform and OpenTofu would take a 404 for a state that was
+// never written, create everything, and then be unable to save the state.
 func ExplainErrors(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		next.ServeHTTP(&explainer{ResponseWriter: w}, r)

@@ -57,8 +57,9 @@ func (t turns) take(ctx context.Context) error {
 }
 
 // readBody reads at most limit bytes into b. It refuses a longer body with 413, and one that stalls or is cut short
-// with 400. A large body first needs a slot of the semaphore large, and readBody returns errNoTurn if none is free
-// within a minute. Call done once the body is no longer needed, to free the slot.
+// with 400. A body of more than smallBody bytes first needs a slot of the given semaphore, and readBody returns
+// errNoTurn if no slot is free within a minute. Call the returned function once the body is no longer needed, to free
+// the slot.
 func readBody(w http.ResponseWriter, r *http.Request, limit int64, large turns, b *bytes.Buffer) (done func(), err error) {
 	done = func() {}
 	if r.ContentLength > limit {
@@ -124,7 +125,7 @@ type patient struct {
 
 	ctx   context.Context
 	large turns
-	holds bool // whether the request holds a slot of large
+	holds bool // whether the request holds a slot of the semaphore for large bodies
 }
 
 var errNoTurn = errors.New("try again")

@@ -41,17 +41,16 @@ type CopiedState struct {
 // copiers is how many states are copied at the same time.
 const copiers = 8
 
-// Copy copies every state of one store to another: versions with their numbers, serials and bytes,
-// events, and the current version. It reads the bytes of each version back and compares their
-// digests. A state only appears at the target once it is complete, so a Copy that was interrupted
-// can be repeated, and then sends only what is missing.
+// Copy copies every state of one store to another: versions with their numbers, serials and bytes, events, and the
+// current version. It reads the bytes of each version back and compares their digests. A state only appears at the
+// target once it is complete, so a Copy that was interrupted can be repeated, and then sends only what is missing.
 //
-// It returns a [Refusal] (409), and has changed nothing, if the target has anything that the source
-// does not have, or if a state is locked. It also returns one if a state was written while it was
-// copied, so stop the servers first. The source is never changed.
+// It returns a [Refusal] (409), and has changed nothing, if the target has a state that the source lacks or that
+// differs from the source's. The same holds if a state is locked, unless [CopyOptions.Locked] is set. It also returns a
+// Refusal if a state was written while it was copied, so stop the servers first. The source is never changed.
 //
-// Damaged bytes of a current version stop the Copy. Those of older versions do not: everything else
-// is copied, and the error, which wraps [ErrDamaged], names them.
+// Damaged bytes of a current version stop the Copy. Damaged bytes of an older version do not: everything else is
+// copied, and the error, which wraps [ErrDamaged], names the damaged versions.
 func Copy(ctx context.Context, from, to *States, opts CopyOptions) error {
 	c := &copying{from: from, to: to, opts: opts}
 	names, err := c.check(ctx)
@@ -87,7 +86,8 @@ func (c *copying) check(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Use loadRecord, because load would report as damage the versions without a head that an interrupted copy leaves.
+	// Use loadRecord for the target. An interrupted copy leaves versions without a head record, which load would report
+	// as damage.
 	there, err := c.to.allHeads(ctx, c.to.loadRecord)
 	if err != nil {
 		return nil, err
@@ -154,7 +154,7 @@ func sameState(source, target *head) error {
 	return nil
 }
 
-// differing says how two heads of one state differ. Call content on both first, which encodes their
+// differing says how two head records of one state differ. Call [head.content] on both first, which encodes their
 // entries.
 func differing(source, target *head) string {
 	switch {

@@ -134,7 +134,7 @@ func (c *copying) pages(ctx context.Context, h *head) error {
 	return nil
 }
 
-// events appends those events that the target lacks, in order, and returns how many the source has.
+// events appends to the target's log the events that it lacks, in order. It returns how many events the source has.
 func (c *copying) events(ctx context.Context, h *head) (int, error) {
 	known, err := c.to.loggedSince(ctx, h.State, "")
 	if err != nil {

@@ -120,8 +120,8 @@ func pageLimit(query url.Values) (int, error) {
 	return n, err
 }
 
-// number reads a parameter of at least 0, and caps it at top. If the parameter is absent, it
-// returns otherwise.
+// number reads a query parameter that must be a number of at least 0, and caps it at the last argument. If the query
+// lacks the parameter, number returns the default that is passed as otherwise.
 func number(query url.Values, name string, otherwise, top int) (int, error) {
 	text := query.Get(name)
 	if text == "" {

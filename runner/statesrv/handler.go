@@ -107,8 +107,8 @@ func (h *handler) reading(do action) http.HandlerFunc { return h.authorized("", 
 
 func (h *handler) writing(what Action, do action) http.HandlerFunc { return h.authorized(what, do) }
 
-// authorized runs an action if the user may do it, and answers with the action's error. what is ""
-// for an action that changes nothing.
+// authorized returns a handler that runs the function do if the user has the right to, and answers with that function's
+// error. The first parameter names the change that the request makes, and is "" for a request that only reads.
 func (h *handler) authorized(what Action, do action) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		who, err := h.auth.Authenticate(r)

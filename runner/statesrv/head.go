@@ -116,9 +116,9 @@ func (s *States) loadRecord(ctx context.Context, name string) (*head, store.Revi
 	return &h, rec.Revision, nil
 }
 
-// change applies decide to the state's head and stores the result. decide gets the current head,
-// changes it, and reports whether it did. It is called again if another writer is faster. The event
-// is stored with the change, or is logged as a refusal if decide returns one.
+// change modifies a state's head record with a compare-and-swap. The function decide gets the current head, changes it,
+// and reports whether it did. It is called again if another writer is faster. The event is stored with the change, or
+// is logged as a refusal if decide returns a [Refusal].
 func (s *States) change(ctx context.Context, name string, ev *Event, decide func(*head) (bool, error)) (*head, error) {
 	if err := CheckName(name); err != nil {
 		return nil, err
@@ -234,9 +234,9 @@ func (s *States) createHead(ctx context.Context, name string, h *head, data []by
 	return s.store.Create(ctx, headKey(name), data)
 }
 
-// resolve finds out whether the head with this ID was stored, although the store has returned the error answer. It
-// returns nil if so, and otherwise answer. It looks at the IDs of several past writes, because another writer may have
-// replaced that head already.
+// resolve finds out whether the head record with this ID was stored, although the store has answered the write with an
+// error, which is the last argument. It returns nil if the record was stored, and otherwise an error. It looks at the
+// IDs of several past writes, because another writer may have replaced that record already.
 func (s *States) resolve(ctx context.Context, name, id string, answer error) error {
 	now, _, err := s.load(ctx, name)
 	switch {

@@ -19,12 +19,13 @@ import (
 // VersionPage is one page of a state's history, newest first.
 type VersionPage struct {
 	Versions []Version `json:"versions"`
-	// Next is the argument before for the next call of [States.Versions], or 0 if this is the last page.
+	// Next is the value to pass as the parameter "before" in the next call of [States.Versions]. It is 0 if this is the
+	// last page.
 	Next int `json:"next,omitempty"`
 }
 
-// Versions returns at most limit versions with numbers below before, newest first. If before is 0,
-// it starts at the newest.
+// Versions returns at most limit versions, newest first. If the parameter before is not 0, it returns only the versions
+// with lower numbers than that.
 func (s *States) Versions(ctx context.Context, name string, before, limit int) (VersionPage, error) {
 	page := VersionPage{Versions: []Version{}}
 	if err := CheckName(name); err != nil {
@@ -72,8 +73,9 @@ func (s *States) version(ctx context.Context, h *head, number int) (Version, err
 	return Version{}, fmt.Errorf("state %s: the entry of version %d is missing", h.State, number)
 }
 
-// backwards yields the entries with numbers below before, newest first, or all if before is 0. It
-// sets Pruned according to the head, because pages never change.
+// backwards yields the entries of the version history, newest first. If the parameter before is not 0, it yields only
+// the versions with lower numbers than that. It sets Pruned according to the head record, because the pages with the
+// older entries never change.
 func (s *States) backwards(ctx context.Context, h *head, before int) iter.Seq2[Version, error] {
 	return func(yield func(Version, error) bool) {
 		if before <= 0 || before > h.Last+1 {

@@ -27,7 +27,8 @@ type EventPage struct {
 	Unreadable int `json:"unreadable,omitempty"`
 }
 
-// add adds the event in a line of the log to the page, unless its ID is in seen, the IDs that the page has already.
+// add adds the event in a line of the log to the page, unless the page has it already. The set seen has the IDs of the
+// page's events.
 func (p *EventPage) add(line store.Line, seen map[string]bool) {
 	p.Next = string(line.After)
 	ev, ok := parseEvent(line.Data)
@@ -120,8 +121,8 @@ func (s *States) recordRefusal(ctx context.Context, name string, ev *Event, r *R
 	}
 }
 
-// healLog appends to the log the events of h that it lacks and that happened before the time before. It returns how
-// many it has appended.
+// healLog appends to the log each event of the head record h that the log lacks, if the event is older than the given
+// time. It returns how many events it has appended.
 func (s *States) healLog(ctx context.Context, name string, h *head, before time.Time) (int, error) {
 	if id, ok := s.healed.Load(name); ok && id == h.ID || len(h.Events) == 0 {
 		return 0, nil

@@ -22,7 +22,8 @@ type Status struct {
 // StatusPage is one page of the list of states. They are sorted by name, as if each "/" in a name were "%2F".
 type StatusPage struct {
 	States []Status `json:"states"`
-	// Next is the argument after for the next call of [States.List], or "" if this is the last page.
+	// Next is the value to pass as the parameter "after" in the next call of [States.List]. It is "" if this is the
+	// last page.
 	Next string `json:"next,omitempty"`
 }
 
@@ -38,9 +39,9 @@ func (s *States) Status(ctx context.Context, name string) (Status, error) {
 	return Status{Name: name, Current: h.Current, Deleted: h.Deleted, Lock: h.Lock, Versions: h.Last}, nil
 }
 
-// List returns at most limit states whose names follow after and for which keep returns true. A
-// limit below 1 counts as 1, and a nil keep keeps all. States that were never written and are not
-// locked are omitted.
+// List returns one page of at most limit states. The page starts behind the state whose name is passed as after, and
+// has only the states for which the filter keep returns true. A limit below 1 counts as 1, and a nil filter accepts all
+// states. States that were never written and are not locked are omitted.
 func (s *States) List(ctx context.Context, after string, limit int, keep func(name string) bool) (StatusPage, error) {
 	page, limit := StatusPage{States: []Status{}}, max(limit, 1)
 	for dir, err := range s.store.List(ctx, "") {

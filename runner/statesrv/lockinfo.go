@@ -96,9 +96,9 @@ func (l LockInfo) MarshalJSON() ([]byte, error) {
 	return encode(lockFields{l.ID, l.Operation, l.Info, l.Who, l.Version, l.Created, l.Path})
 }
 
-// onlyID reports whether the lock info has nothing but an ID, as OpenTofu's force-unlock sends it. Such a request does
-// not come from the holder, but from someone who knows the ID. Empty fields and Go's zero time count as absent, since
-// OpenTofu sends them too.
+// onlyID reports whether the lock info has nothing but an ID, as OpenTofu's force-unlock sends it. That request does
+// not come from the holder, but from someone who knows the ID. It goes by Operation, Who and Created. Empty fields and
+// Go's zero time count as absent, since OpenTofu sends them too.
 func (l LockInfo) onlyID() bool {
 	created, err := time.Parse(time.RFC3339, l.Created)
 	return l.Operation == "" && l.Who == "" && (l.Created == "" || err == nil && created.IsZero())

@@ -32,8 +32,9 @@ func (s *States) mirror(ctx context.Context, name string) error {
 	})
 }
 
-// withFiles calls do with a state's convenience files and its head. It does nothing if the store keeps no such files.
-// It reads the head while it has the files locked, so the last of several writers writes the current content.
+// withFiles calls the function do with a state's convenience files, such as state.tfstate, and with its head record. It
+// does nothing if the store keeps no such files. It reads the head while it has the files locked, so the last of
+// several writers writes the current content.
 func (s *States) withFiles(ctx context.Context, name string, do func(store.Files, *head) error) error {
 	if s.plain == nil {
 		return nil
@@ -114,8 +115,9 @@ func mirrored(f store.Files) (int, error) {
 	return v.Number, nil
 }
 
-// listVersions appends to versions.json the entries after number last. If last is 0, or not below the head's newest
-// version, it rewrites the whole file.
+// listVersions updates versions.json. The parameter last is the newest version that the file already lists, and the
+// entries of all newer versions are appended. If that number is 0, or not below the head's newest version, listVersions
+// rewrites the whole file.
 func (s *States) listVersions(ctx context.Context, f store.Files, h *head, last int) error {
 	if last > 0 && last < h.Last {
 		added, err := s.entryLines(ctx, h, last)
@@ -131,7 +133,7 @@ func (s *States) listVersions(ctx context.Context, f store.Files, h *head, last 
 	return f.Put(versionsFile, []byte("[\n"+all+arrayEnd))
 }
 
-// entryLines returns the entries after number last, oldest first.
+// entryLines returns the lines of versions.json for all versions whose number is above the given one, oldest first.
 func (s *States) entryLines(ctx context.Context, h *head, last int) (string, error) {
 	var lines [][]byte
 	for v, err := range s.backwards(ctx, h, 0) {

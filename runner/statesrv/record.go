@@ -21,7 +21,8 @@ type RequestRecord struct {
 	Duration time.Duration
 }
 
-// Record calls tell after every request to next, unless tell is nil.
+// Record wraps a handler, so that the function tell gets a [RequestRecord] after every request. If that function is
+// nil, Record returns the handler unchanged.
 func Record(next http.Handler, tell func(RequestRecord)) http.Handler {
 	if tell == nil {
 		return next

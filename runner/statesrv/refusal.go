@@ -46,9 +46,9 @@ func notFound(format string, args ...any) *Refusal {
 	return &Refusal{Status: http.StatusNotFound, Message: fmt.Sprintf(format, args...)}
 }
 
-// Forbid returns the refusal (403) for something that a user may not do to a state. what is "" for a read. An attempt
-// to change an existing state is recorded as an event. An attempt on a state that does not exist is not, because a user
-// without any rights could then fill the store with event logs.
+// Forbid returns the refusal (403) for something that a user may not do to a state. The [Action] is "" for a read. An
+// attempt to change an existing state is recorded as an event. An attempt on a state that does not exist is not,
+// because a user without any rights could then fill the store with event logs.
 func (s *States) Forbid(ctx context.Context, who Identity, name string, what Action, by Caller) *Refusal {
 	r := who.forbid(name, what != "")
 	if what == "" {

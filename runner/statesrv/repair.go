@@ -26,7 +26,7 @@ type Finding struct {
 // Repair cleans up every state after a crash. It removes unfinished writes, moves aside other files that the head does
 // not know, adds events that are missing in the log, and updates the convenience files such as state.tfstate. Call it
 // before the first request. It returns what it did. If another process uses the same store, it does nothing and says
-// so.
+// so. It also does nothing, without a finding, if the store is not a [store.Sole].
 //
 // It never changes a head record or a valid version. So if it is interrupted, or never called, the only harm is that
 // leftovers stay.

@@ -13,8 +13,9 @@ import (
 )
 
 // headless checks whether a state without a head record has lost it, as when someone deletes the record by hand, or a
-// rule of the bucket does. It returns the name of a file that proves this, or "" if there is none. Among versions, it
-// names the newest. Version 1 alone proves nothing, because the first write stores it before the head.
+// rule of the bucket does. It returns the name of a file that proves this, or "" if there is none. If the proof is a
+// version's file, it names the newest version. Version 1 alone proves nothing, because the first write stores it before
+// the head.
 func (s *States) headless(ctx context.Context, name string) (string, error) {
 	for file, err := range s.store.List(ctx, dirOf(name)) {
 		if err != nil {
@@ -89,7 +90,7 @@ func (r *repair) listed(ctx context.Context, name string) (last int, err error) 
 }
 
 // orphans handles the files for version n other than the one that the version's entry names. It removes them if they
-// are known to be worthless, and otherwise renames them. listed is the last version in versions.json.
+// are known to be worthless, and otherwise renames them. The parameter listed is the last version in versions.json.
 func (r *repair) orphans(ctx context.Context, h *head, n, listed int, files []string) error {
 	named, err := r.namedBody(ctx, h, n, files)
 	if err != nil {
@@ -171,8 +172,8 @@ func (r *repair) keepBody(ctx context.Context, name, file string) error {
 	})
 }
 
-// keepNewer renames state.tfstate and versions.json, to preserve them, when they have the version last, which is newer
-// than the head's newest.
+// keepNewer renames state.tfstate and versions.json, to preserve them. It is called when versions.json lists a newer
+// version than the head record has. The parameter last is the number of that version.
 func (r *repair) keepNewer(name string, f store.Files, h *head, last int) error {
 	for _, file := range []string{stateFile, versionsFile} {
 		have, err := f.Tail(file, 1)

@@ -21,9 +21,10 @@ type RestoreRequest struct {
 	By  Caller
 }
 
-// Restore stores the content of an old version as a new one. It gets the serial after the current one, so that the next
-// apply is not refused. Restore returns a [Refusal] if the lineage differs, if someone else holds the lock, or if the
-// version was pruned. It also refuses an encrypted version, because the server cannot change the serial inside it.
+// Restore stores the content of an old version as a new one. The new version gets a higher serial than the newest
+// version of its lineage, so that the next apply is not refused. Restore returns a [Refusal] if the old version has
+// another lineage than the current one, if someone else holds the lock, or if the version was pruned. It also refuses
+// an encrypted version, because the server cannot change the serial inside it.
 //
 // The caller needs no lock, because one compare-and-swap both checks that the state is not locked and adds the new
 // version.
@@ -82,9 +83,9 @@ func (s *States) restored(ctx context.Context, h *head, number int) (Document, [
 	return withSerial(data, old, serial)
 }
 
-// serialAfter returns the serial for a restore of old: one more than that of the newest version with old's lineage.
-// Someone who has read that version may still be about to write, and must be refused. It need not be the current
-// version, since the state may have been deleted, or replaced by one of another lineage.
+// serialAfter returns the serial that a version gets when it is restored: one more than that of the newest version with
+// the same lineage. Someone who has read that newest version may still be about to write, and must be refused. It need
+// not be the current version, since the state may have been deleted, or replaced by one of another lineage.
 func (s *States) serialAfter(ctx context.Context, h *head, old Version) (uint64, error) {
 	serial := old.Serial
 	for v, err := range s.backwards(ctx, h, 0) {

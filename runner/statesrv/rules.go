@@ -24,7 +24,8 @@ func mayWrite(held *Lock, id string, requireLock bool) error {
 }
 
 // follows returns a [Refusal] unless doc may be stored after the current version: it needs the same lineage and a
-// higher serial. current is nil for the first write. unchanged is true if doc is identical to the current version.
+// higher serial. Nothing is checked for the first write, for which current is nil, or if encryption hides the lineage
+// of either state. The result unchanged is true if doc is identical to the current version, which is not refused.
 func follows(current *Version, doc Document, digest string) (unchanged bool, err error) {
 	switch {
 	case current == nil:

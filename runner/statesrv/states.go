@@ -33,12 +33,12 @@ type Rules struct {
 	Observe func(state string, ev Event)
 }
 
-// States are the states of one store, with the rules applied. The methods are safe for concurrent
-// use. Several States may use the same store, in one process or, if the store allows it, in
-// several.
+// States are the states of one store, with the rules applied. The methods are safe for concurrent use. Several States
+// may use the same store, in one process or, if the store allows it, in several.
 //
-// If the rules do not allow what a method is asked to do, it returns a *[Refusal]. Any other error
-// is a fault of the store, after which the old state is intact.
+// If the rules do not allow what a method is asked to do, it returns a *[Refusal]. Any other error is an [ErrDamaged]
+// or a fault of the store. A fault never leaves a partly written state, but after a [store.ErrUnknown] the change may
+// have been stored.
 type States struct {
 	store store.Store
 	log   store.Log
@@ -74,8 +74,8 @@ func NewStates(st store.Store, rules Rules) *States {
 	return s
 }
 
-// SetUnwritable makes every change and Ready fail from now on, with why as the reason, for example
-// that the disk is full. nil allows changes again. Reads are not affected.
+// SetUnwritable makes every change, and [States.Ready], fail from now on. Its argument is the reason, for example that
+// the disk is full. nil allows changes again. Reads are not affected.
 func (s *States) SetUnwritable(why error) { s.unwritable.Store(&why) }
 
 func (s *States) writable() error {

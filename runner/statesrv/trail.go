@@ -28,8 +28,8 @@ type trail struct {
 
 // follower is the worker for one state. It exists while there is something to do.
 type follower struct {
-	// now is closed when the update in progress is done, and next when the following one is. Each is nil if there is no
-	// such update.
+	// The channel now is closed when the update in progress is done. The channel next is closed when the following
+	// update is done. Each is nil if there is no such update.
 	next, now chan struct{}
 	hurry     chan struct{}
 }

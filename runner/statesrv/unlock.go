@@ -15,9 +15,11 @@ type UnlockRequest struct {
 	By Caller
 }
 
-// Unlock releases the lock with the ID that the caller presents. If someone else holds the lock, it
-// returns a [Refusal] (409) with the holder. If the state is not locked, it does nothing and
-// returns held as false: the answer to an earlier request may have been lost.
+// Unlock releases the lock with the ID that the caller presents. If someone else holds the lock, it returns a [Refusal]
+// (409) with the holder. A request without an ID is refused too, unless [Rules.AllowEmptyUnlock] is set.
+//
+// If the state is not locked, Unlock does nothing, and returns false without an error: the answer to an earlier request
+// may have been lost.
 func (s *States) Unlock(ctx context.Context, name string, req UnlockRequest) (held bool, err error) {
 	info, bad := req.info()
 	action := ActionUnlock

@@ -23,7 +23,7 @@ type pending struct {
 // patience is how long an unlock waits for uploads under the same lock.
 const patience = time.Minute
 
-// begin records an upload until end is called.
+// begin records that an upload is in progress, until the returned function is called.
 func (u *uploads) begin(up upload) (end func()) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

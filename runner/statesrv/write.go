@@ -172,8 +172,9 @@ func (b *bodyWriter) settle(ctx context.Context, h *head, err error) {
 	}
 }
 
-// named reports whether the stored head refers to the content, or may do so. That can happen although the write has
-// failed: on a failing disk, the store may have been unable to put the old head back.
+// named reports whether the stored head record refers to the content that b has stored. It also returns true if that
+// cannot be ruled out. The head can refer to the content although the write has failed: on a failing disk, the store
+// may have been unable to put the old head back.
 func (b *bodyWriter) named(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), afterTime)
 	defer cancel()

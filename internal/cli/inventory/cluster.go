@@ -19,8 +19,9 @@ import (
 // some of them must be wrong.
 var ErrClusters = errors.New("the labels of its state, copies and leases disagree")
 
-// Cluster returns the name of the Cluster API cluster that the stack o belongs to. named is false if nothing says which
-// it is. A stack outside any cluster has labels with an empty name, so named is true for it.
+// Cluster returns the name of the Cluster API cluster that the stack o belongs to. The result named is false if neither
+// a flag nor a label gives the cluster. A stack outside any cluster has labels with an empty name, so named is true for
+// it.
 //
 // A cluster that o already has, from a flag, comes first. Next are the labels of the stack's Jobs, which package launch
 // has written. The labels of its state, backups and leases come last, because they may be wrong.
@@ -55,8 +56,8 @@ func (n Namespace) ClusterOfNextJob(ctx context.Context, id naming.Object) (stri
 	case err != nil:
 		return "", fmt.Errorf("find the state of %s: %w", id, err)
 	}
-	// The Secret may name its cluster and still be missing from the inventory, if it lacks the label by which that
-	// lists.
+	// The Secret may have the cluster's label although [Namespace.Cluster] has found none. That method lists only
+	// Secrets with naming.LabelManaged, which this Secret may lack.
 	cluster, there := base.Labels[naming.LabelCluster]
 	if !there {
 		return "", fmt.Errorf("secret %s lacks the label %s, which names the cluster of %s: give --cluster-name, or set the label, empty if there is no cluster", name, naming.LabelCluster, id)

@@ -46,8 +46,8 @@ type Entry struct {
 	Run    *coordinationv1.Lease
 }
 
-// Exact reports whether e.Object, which comes from the labels, is the stack that e.Suffix is derived from. It is not if
-// the name is too long for a label, or if the Secrets were restored from another namespace.
+// Exact reports whether e.Suffix is derived from e.Object, the stack that the labels name. It returns false if the name
+// is too long for a label, or if the Secrets were restored from another namespace.
 func (e *Entry) Exact() bool { return e.belongsTo(e.Object) }
 
 func (e *Entry) belongsTo(o naming.Object) bool {

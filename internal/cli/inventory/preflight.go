@@ -71,7 +71,7 @@ func (n Namespace) forgotten(ctx context.Context, o naming.Object) (f preflight.
 	return f, nil
 }
 
-// isEmpty reports whether a stack has no state, or the empty one that a plan leaves.
+// isEmpty reports whether a stack has no state, or a state without resources, such as the one that a plan leaves.
 func isEmpty(set *chunks.Set) bool {
 	sum, err := set.Read(false)
 	return len(set.Found) == 0 || set.Unfilled() || (err == nil && sum.Resources == 0)

@@ -46,8 +46,8 @@ func (n Namespace) PlainName(ctx context.Context, o naming.Object) string {
 // maxSimilar is how many names are suggested.
 const maxSimilar = 3
 
-// nearest returns up to maxSimilar names from all, closest first. Their edit distance to name is at most 2, or a third
-// of its length if that is more.
+// nearest returns up to maxSimilar of the names in the list all, closest to name first. It takes only names within an
+// edit distance of 2, or of a third of the length of name if that is more.
 func nearest(name string, all []string) []string {
 	distance := func(other string) int { return levenshtein.Distance(name, other, nil) }
 	near := slices.DeleteFunc(slices.Clone(all), func(other string) bool { return distance(other) > max(2, len(name)/3) })

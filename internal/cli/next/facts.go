@@ -37,8 +37,8 @@ type Facts struct {
 	Journal   *journal.Journal
 	// State has no Instances unless the caller has read the state.
 	State tfstate.File
-	// Judged has those of the runs for which the caller has a launcher's full outcome. That adds detail to the texts,
-	// since the history keeps only a summary.
+	// Judged has the full outcome, as a launcher has determined it, of each run for which the caller knows it. The full
+	// outcome adds detail to the advice, since the history keeps only a summary.
 	Judged []launch.Run
 	// Overtaken names a later Job that has changed the stack, if the incident is no longer the stack's newest.
 	Overtaken string
@@ -110,9 +110,10 @@ func (f Facts) command(r *history.Run) relaunch.Command {
 	return relaunch.Of(run, f.Jobs[r.UID].Command).Approving(f.approved(r)).After(*run.Outcome)
 }
 
-// repeated returns the run whose command the person should repeat. That is the retry, if there is one. It is the
-// original run if the retry was only a recovery, or if the retry was refused with another plan hash while the original
-// approval still covers the remaining changes.
+// repeated returns the run whose command the person should repeat. That is the retry, if there is one, with two
+// exceptions in which it is the original run:
+//   - The retry was only a recovery.
+//   - The retry had another plan hash and was refused, and the original approval still covers the remaining changes.
 func (f Facts) repeated() *history.Run {
 	if f.Retry == nil || f.Retry.Op == naming.Recover {
 		return f.Run

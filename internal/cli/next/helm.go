@@ -77,9 +77,9 @@ func (f Facts) helmSteps() (steps []advice.HelmStep) {
 			steps = append(steps, advice.HelmForward(o)...)
 		}
 	}
-	// These releases have stopped the run, but a later plan shows no lock. They may have been rolled back, or the
-	// plan's runner was too old to record locks. Suggest only a look, because a second rollback would invalidate that
-	// plan.
+	// A release that has stopped the run may have no lock in a later plan. It may have been rolled back, or the plan's
+	// runner was too old to record locks. Suggest only to read its Helm history, because a second rollback would
+	// invalidate that plan.
 	for _, o := range stoppedBy {
 		if !slices.ContainsFunc(locked, func(l cause.Object) bool { return l.Address == o.Address }) {
 			steps = append(steps, advice.HelmHistory("Helm refuses the next upgrade if "+o.Address+" is still pending", o.Release))

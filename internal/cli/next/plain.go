@@ -65,8 +65,8 @@ func (f Facts) planInJob() Part {
 	return say("Plan again, in a Job with " + shell.Join(plan...) + ". With that plan's hash in --expect-plan, create the Job again.")
 }
 
-// approveInJob returns the advice to approve the plan of the run newer, for a user who creates their own Jobs. text is
-// the start of the sentence.
+// approveInJob returns the advice to approve the plan of a later run (newer), for a user who creates their own Jobs.
+// text is the start of the sentence.
 func (f Facts) approveInJob(text string, newer *history.Run) Part {
 	flags := []string{"--expect-plan=" + newer.Plan.Hash}
 	for _, at := range newer.Plain.Scope.Replace {

@@ -33,9 +33,11 @@ func (f Facts) toReplace() (addresses []string) {
 	return addresses
 }
 
-// newerPlan returns the run with the newest plan that could be approved in place of the stopped one, or nil.
+// newerPlan returns the run with the newest plan that a person could approve in place of the stopped run's plan, or
+// nil.
 func (f Facts) newerPlan() *history.Run {
-	// Helm would refuse to apply any plan, and the rollback that unlocks the release invalidates it.
+	// While a release is locked, Helm would refuse to apply any plan. The rollback that unlocks the release then
+	// invalidates the plan.
 	if len(f.lockedReleases()) > 0 {
 		return nil
 	}
@@ -90,8 +92,8 @@ func (f Facts) hasSameScope(plan *history.Run) bool {
 	return scope.Destroy == (f.Run.Op == naming.Destroy) && plan.Targets == f.Run.Targets
 }
 
-// offer returns the advice to read the plan of the run newer, and the command that approves it. The person has to read
-// it first, because anybody may have made that plan, from any branch.
+// offer returns the advice to read the plan of the run in the parameter newer, and the command that approves that plan.
+// The person has to read it first, because anybody may have made that plan, from any branch.
 func (f Facts) offer(w Words, newer *history.Run, role Role) []Part {
 	hash := newer.Plan.Hash
 	look := say("Read the plan that the retry has made ("+newer.Plan.Summary()+"):", w.command("plan show", "--hash", shell.Quote(hash))).as(Look)

@@ -43,8 +43,8 @@ func (f Facts) questions() []question.Question {
 	return question.Facts{Journal: *cmp.Or(f.Journal, &journal.Journal{}), Approvals: *cmp.Or(f.Approvals, &approval.Ledger{}), Error: stop}.All()
 }
 
-// openQuestions returns the unanswered questions about interrupted creates. Those with which the latest run has stopped
-// come first, and then those of this incident that only the journal shows.
+// openQuestions returns the unanswered questions about interrupted creates. The questions that have stopped the latest
+// run come first. They are followed by the questions of this incident that only the journal shows.
 func (f Facts) openQuestions() (open []question.Question) {
 	all := slices.DeleteFunc(f.questions(), func(q question.Question) bool { return !q.IsOpen || !q.IsCreate })
 	for _, o := range f.stop().Objects {

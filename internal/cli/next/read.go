@@ -24,7 +24,7 @@ import (
 )
 
 // Reader reads the [Facts] of one stack. It fetches each Job and Secret by a list with a field selector, because a user
-// of captf status may have the right to list them, but not to get them. Only the journal needs the right to get.
+// of captf status may have the RBAC verb list, but not get. Only reading the journal needs the verb get.
 type Reader struct {
 	Client            kubernetes.Interface
 	Namespace, Suffix string

@@ -89,8 +89,8 @@ func (c Command) Plan() Command {
 	return c
 }
 
-// NamingRoot returns the command with the placeholder -f ROOT. The second result is false if the command already names
-// a root module.
+// NamingRoot returns the command with the placeholder -f ROOT. The second result is false if c already names a root
+// module.
 func (c Command) NamingRoot() (Command, bool) {
 	return c.with(Flag{Name: "file", Value: "ROOT"}), c.Value("file")+c.Value("root")+c.Value("module") == ""
 }
@@ -106,9 +106,9 @@ func (c Command) Replacing(addresses ...string) Command {
 	return c
 }
 
-// CarryingOut turns the plan command c into the command that carries the plan out. It takes the operation, apply or
-// destroy, from other, and also those flags of other that a plan does not have. If c is not a plan, it is returned
-// unchanged.
+// CarryingOut turns the plan command c into the command that carries the plan out. The parameter other is an apply or
+// destroy command. The result has its operation, and also each of its flags that a plan does not accept. If c is not a
+// plan, it is returned unchanged.
 func (c Command) CarryingOut(other Command) Command {
 	if c.Op != naming.Plan {
 		return c

@@ -9,7 +9,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Of returns the command that repeats a run, with the run's approval. recorded is nil if the Job records no command.
+// Of returns the command that repeats a run, with the run's approval. The parameter recorded is the command from the
+// Job's annotation, or nil if the Job has none. Without a recorded command for the run's operation, Of builds one from
+// the run, with placeholders for what it cannot know.
 func Of(run launch.Run, recorded *Command) Command {
 	var approval launch.Approval
 	// run.Approval is empty for most runs, which leaves approval zero

@@ -16,8 +16,8 @@ func Write(path string, content io.Reader, mode fs.FileMode) error {
 	return WriteVia(path, content, mode, os.Rename)
 }
 
-// WriteVia is like [Write], but the caller puts the file in place. place gets a complete temporary file in the
-// directory of path. It moves or links that file to path, or returns an error to refuse the write.
+// WriteVia is like [Write], but the caller puts the file in place. The function place gets a complete temporary file in
+// the directory of path. It moves or links that file to path, or returns an error to refuse the write.
 func WriteVia(path string, content io.Reader, mode fs.FileMode, place func(temporary, path string) error) error {
 	file, err := os.CreateTemp(filepath.Dir(path), ".captf-*")
 	if err != nil {

@@ -55,8 +55,8 @@ func (r Rules) With(dir, text string) (Rules, error) {
 
 var literal = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`)
 
-// Match reports whether the rules exclude a file or directory. wanted is a directory above file that the caller
-// includes in any case, or "". Rules that exclude wanted, or a directory above it, are ignored.
+// Match reports whether the rules exclude a file or directory. The parameter wanted is a directory above file that the
+// caller includes in any case, or "". Rules that exclude that directory, or a directory above it, are ignored.
 //
 // A file that no rule matches is excluded if its directory is. This differs from go-slug, which would upload the files
 // of a directory that a rule names without a final slash, such as "secrets". Nobody who writes that rule wants that.

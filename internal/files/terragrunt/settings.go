@@ -13,9 +13,11 @@ import (
 	"github.com/zclconf/go-cty/cty/function"
 )
 
-// CheckSettings returns an error if the Terragrunt configuration in dir names another module than dir as its source. It
-// also returns one if a variable in unset may get a value in a way that [Check] cannot see: from extra_arguments, or
-// from an included file that cannot be read.
+// CheckSettings returns an error if the Terragrunt configuration in dir may name another module than dir as its source.
+//
+// The parameter unset names the root module's variables that get no value in this run. CheckSettings also returns an
+// error if Terragrunt may set one of them in a way that [Check] cannot see: from extra_arguments, or from an included
+// file that cannot be read.
 func CheckSettings(dir string, unset []string) error {
 	s := readSettings(dir)
 	variables := strings.Join(slices.Sorted(slices.Values(unset)), ", ")
@@ -75,7 +77,7 @@ func readSettings(dir string) settings {
 	}
 	included, all := includedBy(dir, own.Body)
 	s.unreadInclude = !all
-	// The own file comes last, so that its source overrides that of an included file.
+	// The configuration in dir comes last, so that its source overrides that of an included file.
 	for _, file := range append(included, own) {
 		s.remoteState = s.remoteState || len(sections(file.Body, "remote_state")) > 0
 		s.generatesBackend = s.generatesBackend || generatesBackend(file)

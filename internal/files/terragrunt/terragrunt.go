@@ -21,11 +21,12 @@ import (
 const moveIn = "to move in, use the folder with the module's .tf files as the root, put the inputs into its terraform.tfvars or a --var-file, " +
 	"pass on what any extra_arguments set, add the files that Terragrunt generates, and remove Terragrunt's own file"
 
-// Check returns a warning if dir has a Terragrunt configuration, because the runner does not read it. unset names the
-// root module's variables that get no value in this run.
+// Check returns a warning if dir has a Terragrunt configuration, because the runner does not read it. The parameter
+// unset names the root module's variables that get no value in this run.
 //
 // It returns an error if Terragrunt's inputs set one of these variables, because falling back to the variable's default
-// may destroy resources. It also returns an error if dir has no Terraform configuration to run.
+// may destroy resources. If there are such variables and the file cannot be parsed, that is an error too. It also
+// returns an error if dir has no Terraform configuration to run.
 func Check(dir string, unset []string) (warning string, err error) {
 	name := configFile(dir)
 	if name == "" {
@@ -128,7 +129,7 @@ func (in *inputSet) addBlocks(blocks hclsyntax.Blocks) {
 }
 
 // includedBy parses the files that the include blocks in body name. It skips a file that cannot be found or read, and
-// all is then false. It does not recurse, because Terragrunt allows no include in an included file.
+// its second result is then false. It does not recurse, because Terragrunt allows no include in an included file.
 func includedBy(dir string, body hcl.Body) (included []*hcl.File, all bool) {
 	includes := sections(body, "include")
 	for _, include := range includes {

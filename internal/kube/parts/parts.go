@@ -17,8 +17,9 @@ type Secrets interface {
 	Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error
 }
 
-// Drop deletes the parts with the index from and higher. first is the name of the Secret with part 0. Drop deletes the
-// last part first, so that an error leaves no gap, and a second call finds the remaining parts.
+// Drop deletes every part whose index is at least the parameter from. The parameter first is the name of the Secret
+// with part 0. Drop deletes the parts in descending order, so that an error leaves no gap, and a second call finds the
+// remaining parts.
 func Drop(ctx context.Context, secrets Secrets, first string, from int) error {
 	name := naming.Part(first, from)
 	_, err := secrets.Get(ctx, name, metav1.GetOptions{})

@@ -38,8 +38,8 @@ func (e *Error) Refused() bool {
 	return incurable.IsProxyRefusal(e.cause.Error())
 }
 
-// Explain returns a wrapper for rest.Config.Wrap that turns a failure at the proxy into an [*Error]. configured is
-// rest.Config.Proxy. If it is nil, the proxy comes from the environment.
+// Explain returns a wrapper for rest.Config.Wrap that turns a failure at the proxy into an [*Error]. Pass
+// rest.Config.Proxy as the argument. If that is nil, the proxy comes from the environment.
 func Explain(configured func(*http.Request) (*url.URL, error)) func(http.RoundTripper) http.RoundTripper {
 	return func(next http.RoundTripper) http.RoundTripper {
 		if configured == nil {

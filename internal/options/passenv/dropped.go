@@ -68,8 +68,9 @@ func (v backendVariable) mattersTo(use Use) bool {
 	return v.backend == use.Backend && !slices.ContainsFunc(use.Settings, isSet)
 }
 
-// Check returns an error if the run would behave differently from plain Terraform because of dropped, the environment
-// variables that it does not pass on. The error names a variable, but never its value.
+// Check returns an error if the run would behave differently from plain Terraform because it does not pass on the
+// environment variables in the map dropped. It checks only the variables that the rule r covers. The error names a
+// variable, but never its value.
 func (r Rule) Check(dropped map[string]string, use Use) error {
 	if err := r.CheckCLIArgs(func(name string) string { return dropped[name] }); err != nil || r.op == "" || r.OnlyLimits {
 		return err
@@ -77,7 +78,8 @@ func (r Rule) Check(dropped map[string]string, use Use) error {
 	for _, name := range slices.Sorted(maps.Keys(dropped)) {
 		variable, isVariable := strings.CutPrefix(name, VariablePrefix)
 		forBackend, isForBackend := backendVariables[name]
-		// A plan does not show whether the state is encrypted or locked, so a review cannot notice the loss of these.
+		// A plan does not show whether the state is encrypted or locked. So a reviewer cannot notice the loss of
+		// TF_ENCRYPTION, or of the http backend's variables for locking.
 		showsInPlan := name != "TF_ENCRYPTION" && forBackend.backend != "http"
 		switch {
 		case r.reviewed && showsInPlan:

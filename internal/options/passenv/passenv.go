@@ -21,7 +21,7 @@ var barred = []struct{ pattern, why string }{
 	{"CAPTF_*", "it is for the runner itself"},
 }
 
-// Check returns an error if a pattern is malformed, or matches only what is never passed.
+// Check returns an error if a pattern of --pass-env is malformed, or matches only variables that are never passed.
 func Check(patterns []string) error {
 	for _, pattern := range patterns {
 		if name, _, hasValue := strings.Cut(pattern, "="); hasValue {
@@ -51,7 +51,8 @@ func Redirects(name, backend string) bool {
 	return Match(kube, name) && (backend == "kubernetes" || backend == "" || (backend == InCluster && !choosesKubeconfig))
 }
 
-// CheckBackend returns an error if a pattern matches only what would redirect this type of backend.
+// CheckBackend returns an error if a pattern names variables that could point a backend of this type at another
+// cluster. See [Redirects].
 func CheckBackend(patterns []string, backend string) error {
 	for _, pattern := range patterns {
 		if Redirects(pattern, backend) {

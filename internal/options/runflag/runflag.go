@@ -28,7 +28,7 @@ type Flag struct {
 	Role Role
 }
 
-// The flags. A test of captf-runner fails unless each of its flags is here.
+// The flags of captf-runner run. A test of captf-runner fails unless each of its flags is here.
 var (
 	CLIConfig       = define("cli-config", Root)
 	Image           = define("image", Root)

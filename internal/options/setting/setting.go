@@ -100,7 +100,7 @@ func Exposes(key, value string) bool {
 	return !public
 }
 
-// Locating has the settings by which the runtimes' backends tell one state from another. Credentials
+// Locating has the settings by which the backends of Terraform and OpenTofu tell one state from another. Credentials
 // and roles are not among them, since they change from run to run.
 var Locating = []string{
 	"address", "bucket", "config_context", "container_name", "host", "key", "namespace", "path", "prefix",

@@ -12,7 +12,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// These are the values of [Command.Name] that other packages treat specially.
+// The values of [Command.Name] that other packages treat specially.
 const (
 	Import          = "import"
 	Move            = "state mv"

@@ -27,8 +27,8 @@ func OfWorkspace(root, workspace string) string {
 	return filepath.Join(root, workspaces, workspace, File)
 }
 
-// Find returns the path of a local state file in root that may hold resources, or "" if there is none. It looks at all
-// workspaces, and at the preferred one first.
+// Find returns the path of a local state file in the directory root that may hold resources, or "" if there is none. It
+// looks at all workspaces, starting with the workspace that the parameter preferred names.
 func Find(root, preferred string) (string, error) {
 	entries, err := os.ReadDir(filepath.Join(root, workspaces))
 	if err != nil && !absent(err) {
@@ -67,8 +67,8 @@ func SelectedIn(data string) string {
 	return strings.TrimSpace(string(name))
 }
 
-// HoldsResources reports whether a state has resources. It returns true for a damaged or encrypted
-// state, which may have some.
+// HoldsResources reports whether the state file at path has resources. It returns true for a damaged or encrypted
+// state, which may have some, and false for a missing or empty file.
 func HoldsResources(path string) (bool, error) {
 	data, err := os.ReadFile(path)
 	if absent(err) || err == nil && len(bytes.TrimSpace(data)) == 0 {

@@ -13,10 +13,10 @@ func Split(compressed []byte) [][]byte {
 	return slices.Collect(slices.Chunk(compressed, state.ChunkSize))
 }
 
-// Write replaces the stored parts of a state with chunks, and stops at the first error. existing yields the indexes of
-// the stored parts.
+// Write replaces the stored parts of a state with chunks, and stops at the first error. The iterator existing yields
+// the indexes of the stored parts.
 //
-// It creates the additional parts before it overwrites any. A quota may refuse a new part, and the old state is then
+// Write creates the additional parts before it overwrites any. A quota may refuse a new part, and the old state is then
 // still intact, because a reader ignores what follows its end. If Write is interrupted, the state reads as the old one,
 // as the new one or as damaged, but never as missing or empty.
 func Write(chunks [][]byte, existing iter.Seq[int], put func(part int, data []byte) error, remove func(part int) error) error {

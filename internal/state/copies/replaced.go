@@ -28,9 +28,9 @@ func (e *ReplacedError) Error() string {
 		"restore that backup, or keep the state with: %s", e.Lineage, e.Backup.Name, e.Backup.Lineage, keep)
 }
 
-// CheckReplaced returns a [*ReplacedError] if the current state, which has this lineage, has replaced a state that
-// still had resources. It goes by the backups. A replacement is allowed if a later backup shows that the old resources
-// were destroyed, or if [Store.Accept] has accepted it.
+// CheckReplaced returns a [*ReplacedError] if the backups show that the current state, which has this lineage, has
+// replaced a state that still had resources. A replacement is allowed if a later backup shows that the old resources
+// were destroyed, or if [Store.Accept] has accepted it. Backups of a forgotten state do not count.
 func (s Store) CheckReplaced(ctx context.Context, object naming.Object, lineage string) error {
 	suffix := naming.Suffix(object)
 	secrets, err := s.Secrets.List(ctx, backupLabels(suffix).String())
@@ -65,7 +65,7 @@ func (s Set) isEmpty(content *Content) bool {
 }
 
 // Accept marks the newest backup with resources as superseded by this lineage, so that [Store.CheckReplaced] no longer
-// reports a replacement. It does nothing if none is reported.
+// reports a replacement. It does nothing if CheckReplaced reports no replacement.
 func (s Store) Accept(ctx context.Context, object naming.Object, lineage string) error {
 	err := s.CheckReplaced(ctx, object, lineage)
 	if replaced, ok := errors.AsType[*ReplacedError](err); ok {
@@ -74,7 +74,7 @@ func (s Store) Accept(ctx context.Context, object naming.Object, lineage string)
 	return err
 }
 
-// Endorse records that a state has replaced another on purpose, as after a restore. It backs the state up, calls
+// Endorse records that a state has replaced another on purpose, as after a restore. It backs the new state up, calls
 // [Store.Accept] for its lineage, and makes that backup the newest.
 func (s Store) Endorse(ctx context.Context, from State) error {
 	set, _, err := s.Take(ctx, from)

@@ -14,11 +14,12 @@ type Run struct {
 	Succeeded bool
 }
 
-// AfterRun backs up left, the state after a run, and prunes the old backups. The caller's take must call [Store.Take],
-// and can report the outcome.
+// AfterRun backs up the state that a run has left, and prunes the old backups. It makes the backup through the callback
+// take, which must call [Store.Take], and can report the outcome.
 //
 // If the state has replaced one with resources, AfterRun makes no backup, and returns an error with the reason
-// [state.Replaced]. A backup would hide the replacement from the next run.
+// [state.Replaced]. A backup would hide the replacement from the next run. A restore is exempt from this check, because
+// it replaces the state on purpose.
 func (s Store) AfterRun(ctx context.Context, left State, run Run, take func() error) (removed []string, err error) {
 	sum, _ := left.Source.Read()
 	if sum != nil && left.Mislabelled == nil && run.Op != naming.Restore {

@@ -76,9 +76,9 @@ func (s Set) names(parts []int) []string {
 // ErrLineage means that a copy has another lineage than the state that it would replace.
 var ErrLineage = errors.New("the copy has another lineage")
 
-// CheckLineage returns [ErrLineage] if restoring the set would bring in an unexpected lineage. asked is the lineage
-// that the user has requested, and the set must have it. If asked is empty, the set must have the lineage of the
-// current state. current is nil if there is no state.
+// CheckLineage returns [ErrLineage] if restoring the set would bring in an unexpected lineage. If the user has
+// requested a lineage, which is passed in asked, the set must have that lineage. Otherwise the set must have the
+// lineage of the current state. If there is no state, current is nil, and only a requested lineage is checked.
 func (s Set) CheckLineage(current *state.Summary, asked string) error {
 	switch {
 	case asked != "" && asked != s.Lineage:

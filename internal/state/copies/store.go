@@ -113,7 +113,9 @@ func (s Store) annotate(ctx context.Context, set Set, key, value string) error {
 // Abandoned is the age after which an incomplete backup may be pruned. A younger one may still be being written.
 const Abandoned = 15 * time.Minute
 
-// Prune removes the backups beyond the newest keep, and returns their names.
+// Prune removes old backups, and returns their names. The parameter keep is how many of the newest complete backups
+// stay. The newest forgotten backup of each lineage stays in addition. An incomplete backup is removed once it is older
+// than [Abandoned].
 func (s Store) Prune(ctx context.Context, object naming.Object, keep int) (removed []string, err error) {
 	all, err := s.list(ctx, object, backupLabels(naming.Suffix(object)))
 	if err != nil {
@@ -128,9 +130,9 @@ func (s Store) Prune(ctx context.Context, object naming.Object, keep int) (remov
 	return removed, nil
 }
 
-// surplus returns the backups to remove from all, which is sorted with the newest first. These are the complete backups
-// beyond the newest keep, and the abandoned incomplete ones. The newest forgotten backup of each lineage stays, and
-// does not count towards keep.
+// surplus selects the backups that [Store.Prune] removes, from a list that is sorted with the newest first. The
+// parameter keep is how many of the newest complete backups stay. The newest forgotten backup of each lineage stays in
+// addition. An incomplete backup is selected once it is older than [Abandoned].
 func surplus(all []Set, keep int, now time.Time) (gone []Set) {
 	keptForgotten := map[string]bool{} // by lineage
 	for _, set := range all {

@@ -29,7 +29,7 @@ type State struct {
 	Mislabelled error
 }
 
-// Take backs up a state. made is false if there is a complete backup of it already.
+// Take backs up a state. The result made is false if a complete backup of that state already exists.
 func (s Store) Take(ctx context.Context, from State) (set Set, made bool, err error) {
 	set, made, err = s.take(ctx, from)
 	if err != nil {
@@ -110,11 +110,11 @@ var (
 // storeTries is how often a part is written before giving up.
 const storeTries = 4
 
-// store writes the parts of a backup that do not exist yet. If all exist, made is false, and c.set gets the time of the
-// existing backup.
+// store writes the parts of a backup that do not exist yet. It returns false if all parts existed already. If the first
+// part existed, c.set gets the time and the other metadata of the existing backup.
 //
-// If the same state was once split into more Secrets, the further ones may remain. They do not belong to this set, but
-// are removed with it.
+// If the same state was once split into more Secrets, the further Secrets may remain. They do not belong to this set,
+// but are removed with it.
 func (s Store) store(ctx context.Context, c *copied) (made bool, err error) {
 	for part := range c.data {
 		stored := c.secret(part)

@@ -50,8 +50,8 @@ func Parse(state []byte) (Envelope, error) {
 	return Read(s, func([]byte) error { return s.Skip() })
 }
 
-// Read reads a whole state, and calls other to read the value of each top-level key that is not part of the envelope.
-// With an error it returns the fields that it could read.
+// Read reads a whole state. For each top-level key that is not part of the envelope, it calls the function other, which
+// must read the key's value. With an error, Read returns the fields that it could read.
 //
 // It follows the rules of encoding/json, as Terraform does. The case of a key does not matter. If a key is repeated,
 // its last value that is not null counts. After a value of the wrong type, Read continues, and returns the error at the

@@ -22,7 +22,7 @@ import (
 // Folder is the name of the directory in which local runs keep everything.
 const Folder = ".captf"
 
-// States is the subdirectory of a home for the states.
+// States is the name of the subdirectory of [Home.Dir] that holds the states.
 const States = "state"
 
 // environments is the subdirectory of [Folder] that has a directory for each name given with --state. Each of these is
@@ -82,9 +82,11 @@ func (h Home) StatePath() string { return filepath.Join(h.StateDir(), "state.tfs
 // "a/b" would be inside that of the state "a".
 func Flat(name string) string { return strings.ReplaceAll(name, "/", "%2F") }
 
-// In returns the home that a module gets if its first run starts in the directory start. Both paths are absolute. For a
-// module below start, the state's name is the relative path, so that modules of the same name have different states.
-// For any other module, the name is the last part of its path and a hash.
+// In returns the home that a module gets if its first run starts in the directory start. Both paths are absolute.
+//
+// For a module below start, the state's name is the relative path, so that modules of the same name have different
+// states. For any other module, or if that path is not a valid name for a state, the name is the last part of the
+// module's path and a hash.
 func In(start, module string) Home {
 	relative, _ := filepath.Rel(start, module)
 	h := Home{Dir: filepath.Join(start, Folder), Name: filepath.ToSlash(relative)}
@@ -164,7 +166,7 @@ type Note struct {
 	Lineage   string `json:",omitempty"`
 }
 
-// Noted returns the note of a module, or the zero value.
+// Noted returns the content of a module's [NoteFile], or the zero value if that file cannot be read.
 func Noted(module, env string) (n Note) {
 	data, _ := os.ReadFile(NoteFile(module, env))
 	_ = json.Unmarshal(data, &n)
@@ -191,8 +193,8 @@ func Holding(start, module string) (found []Home) {
 	return found
 }
 
-// State returns the path of a state file with resources that local runs of the module have written, or "" if there is
-// none. If several environments have one, it prefers env.
+// State returns the path of a state file that local runs of the module have written and that may have resources, or ""
+// if there is none. If several environments have one, it prefers env.
 func State(start, module, env string) string {
 	homes := Holding(start, module)
 	if len(homes) == 0 {

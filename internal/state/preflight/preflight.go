@@ -49,8 +49,8 @@ type Facts struct {
 	Twin      *twin.Twin
 	Custody   Custody
 	Forgotten Forgotten
-	// Unclaimed is true if the stack has only the empty state that a terraform_remote_state creates when it finds none.
-	// A run that passes the checks has to give that state the stack's labels.
+	// Unclaimed is true if the stack has only the empty state that a terraform_remote_state data source creates when it
+	// finds no state. A run that passes the checks has to give that empty state the stack's labels.
 	Unclaimed bool
 }
 

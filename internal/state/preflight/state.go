@@ -40,8 +40,8 @@ func checkTwin(r Run, f Facts) (string, bool) {
 	return text + "; a destroy of the shared objects needs --approve", true
 }
 
-// DescribeTwin returns the message for a stack that shares resources with the state other. It says why the stack must
-// not be destroyed, and how to separate the two states.
+// DescribeTwin returns the message for the stack o, which shares resources with another state. It says why the stack
+// must not be destroyed, and how to separate the two states.
 func DescribeTwin(o naming.Object, other twin.Twin, captf string) string {
 	name, target := other.Names()
 	return fmt.Sprintf("%[1]s and %[2]s both manage %[3]s, so a destroy of one takes the objects of the other: "+

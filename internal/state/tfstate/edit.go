@@ -87,7 +87,7 @@ func (d *Document) Untaint(addresses map[string]bool) {
 	}
 }
 
-// Refresh copies the objects at these addresses from refreshed, which is the same state after a refresh.
+// Refresh copies the objects at these addresses from the document refreshed, which is the same state after a refresh.
 func (d *Document) Refresh(addresses map[string]bool, refreshed *Document) {
 	fresh := refreshed.current()
 	for at, i := range d.current() {
@@ -137,8 +137,8 @@ func withValue(outer json.RawMessage, path []string, value json.RawMessage) json
 	return encode(list)
 }
 
-// Depend sets the dependencies of objects. on maps an object's address to the resources that it depends on. Terraform
-// orders a destroy by these if the configuration no longer declares the resources.
+// Depend sets the dependencies of objects. Its argument maps an object's address to the resources that the object
+// depends on. Terraform orders a destroy by these dependencies if the configuration no longer declares the resources.
 func (d *Document) Depend(on map[string][]string) {
 	for _, r := range d.resources {
 		for _, i := range r.instances {
@@ -149,8 +149,9 @@ func (d *Document) Depend(on map[string][]string) {
 	}
 }
 
-// After encodes the document as the state that follows base, with base's lineage and the next serial. So the push of it
-// is refused if the backend has got a newer state than base meanwhile.
+// After encodes the document as the state that follows base, with base's lineage and the next serial. So pushing the
+// result is refused if the backend has meanwhile got a newer state than base. If base has no lineage, the result gets a
+// new one.
 func (d *Document) After(base File) File {
 	resources := make([]object, len(d.resources))
 	for i, r := range d.resources {

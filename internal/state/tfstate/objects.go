@@ -38,9 +38,9 @@ func Objects(state []byte) (all []Object, err error) {
 	return all, nil
 }
 
-// ChangesFormat reports whether an object has another provider address or schema version in the state next than in
-// stored. The provider or Terraform version that wrote stored may then be unable to read next. It returns false if
-// either state cannot be read.
+// ChangesFormat compares the stored state with the next one, and reports whether any object has another provider
+// address or schema version in the next state. If so, the provider or Terraform version that wrote the stored state may
+// be unable to read the next one. It returns false if either state cannot be read.
 func ChangesFormat(stored, next []byte) bool {
 	old, _ := Objects(stored)
 	objects, _ := Objects(next)

@@ -87,7 +87,7 @@ func (t *text) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// Has reports whether there is an object at address with this ID or, if id is empty, with any.
+// Has reports whether there is an object with this ID at address. If id is empty, any object at address counts.
 func (f File) Has(address, id string) bool {
 	return slices.ContainsFunc(f.Instances[address], func(i Instance) bool { return id == "" || i.ID == id })
 }

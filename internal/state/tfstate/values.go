@@ -10,8 +10,8 @@ import (
 const DeposedMark = " (deposed)"
 
 // SameValues compares a state before and after a refresh, and reports whether every object and data source is
-// unchanged. missing has the addresses of the objects that the refresh has removed. A data source that only one of the
-// states has is ignored, because it comes from a change to the configuration.
+// unchanged. The second result has the addresses of the objects that the refresh has removed. A data source that only
+// one of the states has is ignored, because it comes from a change to the configuration.
 func SameValues(before, after []byte) (same bool, missing []string) {
 	old, errOld := Objects(before)
 	objects, errNow := Objects(after)

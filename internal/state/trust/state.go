@@ -54,8 +54,8 @@ type Copies interface {
 	CheckReplaced(ctx context.Context, o naming.Object, lineage string) error
 }
 
-// Read reads the Secrets of a state. applied says that the stack was applied before, so that a missing state counts as
-// lost. labels is the error from checking the Secrets' labels, or nil.
+// Read reads the Secrets of a state. If applied is true, the stack was applied before, so a missing state counts as
+// lost. The parameter labels is the error from checking the Secrets' labels, or nil.
 func Read(set Secrets, applied bool, labels error) State {
 	if set.Unclaimed() {
 		_, err := state.Source{Applied: applied}.Read()
@@ -69,9 +69,9 @@ func Read(set Secrets, applied bool, labels error) State {
 	return s
 }
 
-// Compare checks the state against its backups. The returned State has an Err if they show that a missing state is
-// lost, or that an intact state has replaced one with resources. The returned error is only for a failed request to the
-// API server.
+// Compare checks the state against its backups. The returned State has an Err if the backups show that a missing state
+// is lost, or that an intact state has replaced one with resources. The returned error is only for a failed request to
+// the API server.
 func (s State) Compare(ctx context.Context, copies Copies, o naming.Object) (_ State, err error) {
 	switch {
 	case intact(s.Err):

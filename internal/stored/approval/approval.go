@@ -21,7 +21,7 @@ import (
 // Ledger is the record of one state's approvals, and of its interrupted updates and actions. In the zero value no
 // approval has been used.
 type Ledger struct {
-	// Used has the first digits of each plan hash that is used up, and so cannot approve another apply.
+	// Used has the first digits of each plan hash that is used up. A used-up hash cannot approve another apply.
 	Used []string `json:"used,omitempty"`
 	// Generation counts how often Used was full and has been emptied. It goes into every plan hash (see
 	// [Ledger.Unused]), so emptying Used does not make an old approval valid again.
@@ -114,8 +114,10 @@ func (r *Ledger) Release(hashes ...string) {
 }
 
 // Unused turns the hash of a plan's content into the hash that approves the plan now. It derives new hashes until one
-// is not used up, so the same plan needs a new approval each time. At first the two hashes are equal, so an approval
-// from a runner that kept no record stays valid.
+// is not used up, so the same plan needs a new approval each time.
+//
+// In the first [Ledger.Generation], a content hash that is not used up is returned unchanged. So an approval from a
+// runner that kept no record stays valid.
 func (r *Ledger) Unused(hash string) string {
 	if r.Generation > 0 {
 		hash = r.derive(hash)

@@ -18,8 +18,9 @@ type Update struct {
 	Doubt Doubt `json:"doubt,omitempty"`
 	// Unreported is true for an update that has failed, until a run has ended with that failure.
 	Unreported bool `json:"unreported,omitempty"`
-	// HeldUp is set once an apply has stopped because of this update, or because the wait for it timed out, unless that
-	// made the run give the update up. It has the first digits of that apply's approval, or [noApproval].
+	// HeldUp is set once an apply has stopped because of this update, or because the wait for the update timed out. It
+	// is not set if the run gave the update up instead (see [GivenUp]). The value is the first digits of that apply's
+	// approval, or [noApproval].
 	HeldUp string `json:"heldUp,omitempty"`
 	// RanOnce is true if the entry is not about an update, but about the failed create of an object that runs once,
 	// such as a Kubernetes Job. That object is tainted, so the next apply would run it again.
@@ -43,7 +44,8 @@ const GroupChanged = "changed"
 // noApproval is the value of [Update.HeldUp] for an apply without an approval.
 const noApproval = "none"
 
-// IsAnsweredBy reports whether the update has stopped an apply, and hash is a different approval than that apply had.
+// IsAnsweredBy reports whether the update has stopped an apply, and a person has approved a new plan since. hash is the
+// current approval, which must differ from the approval of the stopped apply.
 func (u Update) IsAnsweredBy(hash string) bool {
 	return u.HeldUp != "" && hash != "" && u.HeldUp != shortened(hash)
 }
@@ -74,8 +76,8 @@ const (
 )
 
 // NoteUpdates updates [Ledger.CutOff] from the progress of an apply. It adds the updates that have begun and not
-// succeeded, and removes the entries of resources that were since updated, deleted or created anew. inputs and lasting
-// become [Update.Inputs] and [Update.LastingInputs].
+// succeeded, and removes the entries of resources that were since updated, deleted or created anew. The last two
+// arguments become [Update.Inputs] and [Update.LastingInputs].
 func (r *Ledger) NoteUpdates(resources map[string]Steps, inputs, lasting string) {
 	for at, steps := range resources {
 		known := r.CutOff[at]

@@ -20,8 +20,8 @@ func (h Handle) Read(ctx context.Context) (record Ledger, err error) {
 	return record, err
 }
 
-// Update loads the ledger, calls change, and stores the ledger if change returns true. After a conflict with another
-// writer it starts again, so change may be called several times.
+// Update loads the ledger, passes it to the function change, and stores it if that function returns true. After a
+// conflict with another writer it starts again, so the function may be called several times.
 func (h Handle) Update(ctx context.Context, change func(*Ledger) bool) error {
 	err := swap.Repeat(ctx, func() error {
 		data, version, err := h.Store.Load(ctx)

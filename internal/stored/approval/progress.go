@@ -57,10 +57,10 @@ type Steps struct {
 	Named bool `json:"named,omitempty"`
 }
 
-// Stage is how far one step has got.
+// Stage says how far the create, update or delete of a resource instance has got.
 type Stage string
 
-// The stages.
+// The stages of a step, which is the create, update or delete of one resource instance.
 const (
 	Waiting Stage = ""        // the step was not seen to begin
 	Begun   Stage = "begun"   // the step has begun, and was not seen to end

@@ -58,8 +58,9 @@ type Object struct {
 	Source    string `json:"source,omitempty"`
 	// Candidates has the import IDs of existing objects that the interrupted create may have made.
 	Candidates []string `json:"candidates,omitempty"`
-	// Listed is true if there is a single candidate that fits, and only the proof is missing that the killed run made
-	// it. Such objects are shown in one list, to be accepted together. Made is the candidate's creation time, if known.
+	// Listed is true if there is a single candidate that fits, and only the proof is missing that the killed run
+	// created it. All objects with Listed are shown in one list, so that a person can accept them together. Made is the
+	// candidate's creation time, if known.
 	Listed bool      `json:"listed,omitempty"`
 	Made   time.Time `json:"made,omitzero"`
 	// Doubt gives any further reasons against importing the candidate, as text for people.
@@ -82,8 +83,8 @@ type Release struct {
 	Deployed int `json:"deployed,omitempty"`
 	// Hook is true if the pending revision has a hook that runs with an upgrade.
 	Hook bool `json:"hook,omitempty"`
-	// Superseded is true if this run plans other values for the release than did the approved plan that has left the
-	// pending revision.
+	// Superseded is true if this run plans other values for the release than the interrupted upgrade had. The values of
+	// that upgrade, which has left the pending revision, are taken from its approved plan.
 	Superseded bool `json:"superseded,omitempty"`
 }
 
@@ -99,7 +100,8 @@ func Mark(importID string) string {
 // maxSize is the share of a termination message that a Stop may take, in bytes.
 const maxSize = 1024
 
-// Encode returns the JSON with as many objects as fit, or nil if it would have none.
+// Encode returns s as JSON, with as many objects as fit into maxSize bytes. It returns nil if s has no objects, or if
+// not even the first one fits.
 func (s Stop) Encode() json.RawMessage {
 	const mostThatFit = 32
 	for n := min(len(s.Objects), mostThatFit); n > 0; n-- {

@@ -26,7 +26,8 @@ func (h History) AppliedHashes() []string {
 }
 
 // ApprovalEnded reports whether the run's approval is spent, and why, as [approval.Ledger.Ended] does. It is false for
-// a run without an approval.
+// a run without an approval. For an unfinished run that was approved at the prompt, but whose hash was lost, it goes by
+// the ledger's last apply.
 func (r Run) ApprovalEnded(record *approval.Ledger) (cause string, ended bool) {
 	if r.Approved != "" {
 		return record.Ended(r.Approved)

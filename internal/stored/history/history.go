@@ -99,9 +99,9 @@ func (h History) With(runs ...Run) History {
 // WithJobs returns the history for display, merged with the runs of all Jobs that exist now. A running run whose Job is
 // gone becomes [Unknown]. h may be a digest from [DecodeDigest]. For standalone runs, call [History.WithPods] too.
 func (h History) WithJobs(jobs []Run) History {
-	// Skip a Job with a recorded outcome that h lacks, if it started no later than the newest run in h. It was stored
-	// together with that run and then left out, so it does not affect the summary. Adding it could put it in the wrong
-	// place, since start times have only whole seconds.
+	// Skip a Job that the history has stored and later dropped. It is recognised by three things: its outcome is
+	// recorded, h lacks it, and it started no later than the newest run in h. A dropped run does not affect the
+	// summary. Adding it again could put it in the wrong place, since start times have only whole seconds.
 	superseded := func(r Run) bool {
 		return len(h.Runs) > 0 && r.stage() == stageRecorded && !r.Started.After(h.Runs[len(h.Runs)-1].Started) && !slices.ContainsFunc(h.Runs, r.is)
 	}
@@ -154,10 +154,11 @@ func expendable[T any](items []T, op func(T) naming.Op) int {
 	return slices.IndexFunc(items, func(item T) bool { return counts[op(item)] == most })
 }
 
-// Decode reads the data of the Secret.
+// Decode reads a history from the data of its Secret.
 func Decode(data map[string][]byte) (History, error) { return decode(data[dataKey]) }
 
-// DecodeDigest reads from the Secret's metadata those runs that [Summarize] needs.
+// DecodeDigest reads the short form of a history from the metadata of its Secret. The short form has only the runs that
+// [Summarize] needs.
 func DecodeDigest(meta metav1.ObjectMeta) (History, error) {
 	return decode([]byte(meta.Annotations[annotationDigest]))
 }

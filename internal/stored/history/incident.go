@@ -47,7 +47,7 @@ func (in *Incident) Includes(uid string) bool {
 var decidesIncident = []func(Run) bool{isAttempt, leftMark, wasCutOffMidway, supersedes, hasOp(naming.Recover), hasOp(naming.Plan), hasOp(naming.Exec)}
 
 // incidentOf returns the open incident of a state. It returns nil if there is none, or if a run is under way that may
-// end it. unfinished is [Summary.Unfinished].
+// end it. The parameter unfinished is [Summary.Unfinished].
 //
 // A successful apply also ends the incident of a destroy. That is how a person abandons a destroy.
 func incidentOf(runs []Run, unfinished *Run) *Incident {

@@ -66,7 +66,7 @@ type Run struct {
 	// Unplaced is true if the Job is a copy, as from a cluster restore, and the UID and times of its original are not
 	// known. [History.With] ignores such a run.
 	Unplaced bool `json:"-"`
-	// Settled is true if a restore has succeeded after this run. [History.Settle] sets it.
+	// Settled is true if a restore of the state has succeeded after this run. [History.Settle] sets it.
 	Settled bool `json:"-"`
 
 	// Plain has the extra fields of a standalone run. It is nil for the Job of a launcher.
@@ -96,8 +96,8 @@ type Run struct {
 	Obstacles *cause.Stop `json:"obstacles,omitempty"`
 	// Recovered counts the objects of earlier runs that this run has imported.
 	Recovered int `json:"recovered,omitempty"`
-	// Keyless is true for a plan that has no hash only because the run lacked the key for plan hashes. If any other
-	// plan has no hash, a recovery has to come first.
+	// Keyless is true for a plan that has no hash only because the run lacked the key for plan hashes. A plan that has
+	// no hash and is not Keyless needs a recovery first.
 	Keyless bool `json:"keyless,omitempty"`
 	// Changes, Plan and Drift have only the counts of the result, and the plan's hash.
 	Changes *result.Changes `json:"changes,omitempty"`
@@ -108,7 +108,7 @@ type Run struct {
 // ID returns the name by which people refer to the run.
 func (r Run) ID() string { return r.UID[:min(len(r.UID), 8)] }
 
-// Succeeded reports whether the run has ended well.
+// Succeeded reports whether the run has succeeded.
 func (r Run) Succeeded() bool { return r.Outcome == succeeded }
 
 // Unrecorded reports whether the Job has ended, and no launcher has judged how.

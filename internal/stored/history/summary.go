@@ -34,7 +34,8 @@ type Summary struct {
 	// Unfinished is the newest apply that has begun to change resources and did not succeed. It is nil if there is
 	// none, or if a later successful run has covered the same resources.
 	Unfinished *Run
-	// Applied is the last successful apply without targets. It is nil if all was destroyed since.
+	// Applied is the last successful apply without targets. It is nil if there is none, or if the whole stack was
+	// destroyed since.
 	Applied *Run
 	// Incident describes an apply or a destroy that has stopped. It is nil if there is none, or if a later run has made
 	// up for it.
@@ -64,7 +65,8 @@ func Summarize(runs, jobs []Run) Summary {
 	return s
 }
 
-// waits returns what a person has to do first, and for which run. change and unfinished may be nil.
+// waits returns what a person has to do first, and for which run. The parameter change is the newest apply, destroy,
+// restore, plan or recovery, and unfinished is [Summary.Unfinished]. Either may be nil.
 func waits(jobs []Run, change, unfinished *Run) (Wait, *Run) {
 	for i := range slices.Backward(jobs) {
 		if Unsaved(jobs, i) {
@@ -109,7 +111,8 @@ func askedBy(r *Run) Wait {
 	return Approval
 }
 
-// NothingToApprove reports whether the plan of a refused run has no changes, or no hash, as after a used approval.
+// NothingToApprove reports whether the plan of a refused run has no changes or no hash. The hash is missing, for
+// example, if the run was refused because its approval was used up.
 func NothingToApprove(p *result.Plan) bool { return p != nil && (p.Hash == "" || p.Empty()) }
 
 // unfinished returns the unfinished applies, newest first, and at most one for each set of targets. A targeted

@@ -20,14 +20,14 @@ func (r Run) NeedsRestore() bool { return r.Outcome == stateUnsaved && !r.Journa
 
 func hasRestored(r Run) bool { return r.Op == naming.Restore && r.Outcome == succeeded }
 
-// Settle sets [Run.Settled] on each of jobs after which, according to the history, a restore has succeeded. So
-// [Unsaved] is right even if the Job of that restore is gone: restoring a cluster's backup brings back the failed Jobs,
-// but not the completed ones. h must be the whole history, and not a digest.
+// Settle sets [Run.Settled] on each run in jobs that, according to the history, was followed by a successful restore of
+// the state. So [Unsaved] is right even if the Job of that restore is gone: restoring a cluster's backup brings back
+// the failed Jobs, but not the completed ones. h must be the whole history, and not the short form from [DecodeDigest].
 func (h History) Settle(jobs []Run) {
 	for i, job := range jobs {
 		for at, r := range slices.Backward(h.Runs) {
-			// A copy without its original's UID is matched by name. Of all Jobs with one name, only the last can have
-			// been copied.
+			// A copy of a Job that lacks its original's UID is matched by name. Of all Jobs with one name, only the
+			// newest can have been copied.
 			if r.is(job) || (job.Unplaced && r.Job == job.Job) {
 				jobs[i].Settled = slices.ContainsFunc(h.Runs[at+1:], hasRestored)
 				break

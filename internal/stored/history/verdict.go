@@ -19,7 +19,8 @@ func DeadlineMessage(e *result.Error) string {
 	return strings.TrimSuffix(fmt.Sprintf("the run reached its deadline %s: %s", where, e.Tail), ": ")
 }
 
-// Judge returns how a run with this result has ended. It returns no verdict for the result of a runner that was killed.
+// Judge returns how a run with this result has ended. It returns no verdict for the partial result of a killed runner,
+// unless that result already has an error or says that a person is needed.
 func Judge(r *result.Result) (verdict, reason, message string) {
 	if r.Error != nil {
 		reason = string(r.Error.Reason)

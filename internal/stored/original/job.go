@@ -36,8 +36,9 @@ func (j Job) Encode() string {
 	return string(text)
 }
 
-// OfJob reports whether a Job is a copy, and if so returns what is known of its original. ended says that the Job has
-// the condition Complete or Failed. A time that was not recorded is replaced by the copy's creation time.
+// OfJob reports whether a Job is a copy, and if so returns what is known of its original. The caller passes true for
+// ended if the Job has the condition Complete or Failed. A time that was not recorded is replaced by the copy's
+// creation time.
 func OfJob(job metav1.ObjectMeta, ended bool) (of Job, isCopy bool) {
 	err := json.Unmarshal([]byte(job.Annotations[jobmark.Original]), &of)
 	if err == nil {

@@ -54,8 +54,8 @@ const digestKey = "state-digest"
 // SecretName returns the name of the Secret with the copy of an encrypted state's outputs.
 func SecretName(suffix string) string { return "captf-outputs-" + suffix }
 
-// ForEncrypted returns the data for the Secret that [SecretName] names. encoded comes from [Encode]. stateData is the
-// data of the state's first Secret, whose digest is stored so that a reader notices an outdated copy.
+// ForEncrypted returns the data for the Secret that [SecretName] names. Its first argument is the result of [Encode].
+// stateData is the data of the state's first Secret, whose digest is stored so that a reader notices an outdated copy.
 func ForEncrypted(encoded []byte, stateData map[string][]byte) map[string][]byte {
 	return map[string][]byte{Key: encoded, digestKey: digest(stateData)}
 }

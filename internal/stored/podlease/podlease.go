@@ -63,8 +63,8 @@ func Read(ctx context.Context, leases lock.Getter, suffix string) (Stored, error
 	return Stored{record, lease}, nil
 }
 
-// Replace writes next over the record that was read. If somebody else has written since, the error is the
-// API server's Conflict or AlreadyExists.
+// Replace overwrites the record that was read with a new one. If somebody else has written the Lease since, the error
+// is the API server's Conflict or AlreadyExists.
 func (s Stored) Replace(ctx context.Context, leases lock.Creator, next Record) (err error) {
 	lease := s.lease.DeepCopy()
 	lease.Spec.HolderIdentity = &next.Run

@@ -111,8 +111,8 @@ func entriesOf(j journal.Journal) map[string][]entry {
 // stops reports whether the last run has stopped because its recovery needs a person.
 func (f Facts) stops() bool { return f.Error != nil && f.Error.Reason == result.ReasonRecovery }
 
-// stoppedBy returns the objects that have stopped the last run. complete is false if the run's result does not list all
-// of them.
+// stoppedBy returns the objects that have stopped the last run. Its second result is false if the run's result does not
+// list all of them.
 func (f Facts) stoppedBy() (objects []cause.Object, complete bool) {
 	if !f.stops() {
 		return nil, true
@@ -125,7 +125,8 @@ func (f Facts) stoppedBy() (objects []cause.Object, complete bool) {
 	return stop.Objects, stop.More == 0
 }
 
-// why returns the last run's own words about an address, if it has any.
+// why returns the summary that the last run's error gives for the resource at address. It returns "" if the run did not
+// stop for its recovery, or if the masked address may stand for several resources.
 func (f Facts) why(address string) string {
 	name, isShared := f.nameOf(address)
 	if !f.stops() || isShared {

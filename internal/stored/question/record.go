@@ -49,8 +49,9 @@ func (r Record) Encode() string {
 // Next returns the record updated for these facts, with an ID for each open question. job is the UID of the last Job
 // that could have raised a question.
 //
-// repeats is true if that Job has stopped for the same cause as the Job before it. The facts alone then do not set
-// Answered, so that an apparent answer that does not help cannot end the controller's backoff again and again.
+// The caller passes true for repeats if that Job has stopped for the same cause as the Job before it. An answer that
+// only the facts suggest then does not set Answered. Otherwise an apparent answer that does not help could end the
+// controller's backoff again and again.
 func (r Record) Next(f Facts, job string, repeats bool) Record {
 	keys := map[string]bool{}
 	for _, q := range f.All() {

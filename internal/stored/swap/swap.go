@@ -13,8 +13,8 @@ import (
 // ErrConflict means that a document is no longer at the version that was read.
 var ErrConflict = errors.New("somebody else has changed it")
 
-// Repeat calls try until it returns anything but [ErrConflict], or until ctx ends. try should read a document, change
-// it, and write it only if it is still at the version that was read.
+// Repeat calls the function try until it returns anything but [ErrConflict], or until ctx ends. The function should
+// read a document, change it, and write it only if it is still at the version that was read.
 func Repeat(ctx context.Context, try func() error) error {
 	pauses := backoff.NewExponentialBackOff(backoff.WithInitialInterval(2*time.Millisecond), backoff.WithMaxInterval(250*time.Millisecond), backoff.WithMaxElapsedTime(0))
 	for {

@@ -15,8 +15,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Unpack writes the content of the archive whose first file is at path into the directory to, and
-// nothing outside of it. It fails if any part is missing or damaged.
+// Unpack extracts an archive into a directory, and writes nothing outside that directory. path is the archive's first
+// file. Unpack fails if any part is missing or damaged.
 func Unpack(path, to string) error {
 	var parts []io.Reader
 	for {

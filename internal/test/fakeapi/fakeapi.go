@@ -64,7 +64,8 @@ func (s *Server) Put(resource string, o Object) {
 // Has reports whether there is an object, such as pods/a.
 func (s *Server) Has(key string) bool { return s.Objects[key].Name != "" }
 
-// At calls do just before the nth request that equals request, such as "GET pods/a". It replaces Before.
+// At calls the function do just before the server gets the given request, such as "GET pods/a", for the nth time. It
+// replaces Before.
 func (s *Server) At(n int, request string, do func()) {
 	s.Before = func(got string) int {
 		if got != request {

@@ -72,8 +72,8 @@ func Exists(path string) bool {
 	return err == nil
 }
 
-// WantUnread checks that look does not mistake an unreadable directory for an empty one. look must return a permission
-// error that names the directory, and must not remove the state file in it.
+// WantUnread checks that the function look does not mistake an unreadable directory for an empty one. The function must
+// return a permission error that names the directory, and must not remove the state file in it.
 func WantUnread(t *testing.T, look func(dir string) error) {
 	t.Helper()
 	dir := filepath.Join(PublicDir(t), "root")

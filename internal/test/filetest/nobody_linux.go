@@ -6,8 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// AsNobody runs look with the file permissions of a user who is not root, since root can read
-// everything.
+// AsNobody calls a function with the file permissions of a user who is not root, since root can read everything.
 func AsNobody(look func()) {
 	runtime.LockOSThread() // the file system user ID belongs to the thread
 	defer runtime.UnlockOSThread()

@@ -2,5 +2,5 @@
 
 package filetest
 
-// AsNobody runs look as the present user, who must not be root.
+// AsNobody calls a function as the present user, who must not be root.
 func AsNobody(look func()) { look() }

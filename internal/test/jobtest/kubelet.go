@@ -54,7 +54,7 @@ type End struct {
 	Rejected  string // the reason of the kubelet, if it has refused to start the pod
 }
 
-// The two usual outcomes.
+// The two usual ways in which a Job ends.
 var (
 	Succeeded = End{Message: `{"version":1,"op":"apply","error":null}`, Serial: 1}
 	Failed    = End{Message: `{"version":1,"op":"apply","error":{"kind":"step","reason":"provider","step":"apply","tail":"no quota"}}`, Code: 1, Condition: batchv1.JobReasonPodFailurePolicy}

@@ -29,8 +29,8 @@ type Mortal struct {
 	calls []string
 }
 
-// NewMortal returns a client, and its transport, that dies after lives requests. Clients with equal configurations
-// share their connections.
+// NewMortal returns a client and its transport. The parameter lives is the number of requests after which the client
+// dies. Clients with equal configurations share their connections.
 func NewMortal(config *rest.Config, lives int) (*Mortal, *kubernetes.Clientset, error) {
 	transport, err := rest.TransportFor(config)
 	if err != nil {

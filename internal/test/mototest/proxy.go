@@ -42,14 +42,16 @@ type Fate struct {
 	Edit func(answer string) string
 }
 
-// Intercept lets decide choose the fate of each call, until release is called.
+// Intercept passes each call of the provider to the function decide, whose result says what the proxy does with that
+// call. It returns a function that ends the interception.
 func (c *Cloud) Intercept(decide func(Call) Fate) (release func()) {
 	c.decide.Store(&decide)
 	return func() { c.decide.Store(nil) }
 }
 
-// Hold gives the provider no answer to calls of an action, such as RunInstances, until release is called. If arrives is
-// true, moto still carries these calls out.
+// Hold gives the provider no answer to calls of an action, such as RunInstances. If the parameter arrives is true, moto
+// still carries these calls out. Hold returns a function after which new calls are answered again. A call that is
+// already held never gets an answer.
 func (c *Cloud) Hold(action string, arrives bool) (release func()) {
 	return c.Intercept(func(call Call) Fate {
 		if call.Action != action {

@@ -18,7 +18,7 @@ const (
 	SecretKey = "test-secret-not-to-be-logged"
 )
 
-// The limit allows for a machine that is busy with builds.
+// startTimeout is how long the gateway may take to start. It allows for a machine that is busy with builds.
 const startTimeout = time.Minute
 
 // Start starts a gateway whose buckets are the subdirectories of dir, waits until it responds, and

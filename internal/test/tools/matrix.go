@@ -20,7 +20,8 @@ type Release struct {
 // String returns a name for a subtest, such as tofu-1.11.5.
 func (r Release) String() string { return r.Name + "-" + r.Version.String() }
 
-// Since reports whether r is a release of the runtime with this name, and has the version first or a later one.
+// Since reports whether r is a release of the runtime with this name, and its version is at least the one that the
+// parameter first gives.
 func (r Release) Since(name, first string) bool {
 	return r.Name == name && r.Version.GreaterThanOrEqual(version.Must(version.NewVersion(first)))
 }

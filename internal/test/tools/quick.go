@@ -13,9 +13,9 @@ import (
 // quickRuntimes caches the scripts that [Quick] has written. It maps the path of a runtime to its *build.
 var quickRuntimes sync.Map
 
-// Quick returns runtime, the path of tofu or terraform, unchanged. With -short, it returns the path of a script that
-// starts that runtime without TLS to its providers. The keys and the handshake of each start of a provider take a third
-// or more of a small plan's processor time.
+// Quick takes the path of tofu or terraform. With -short, it returns the path of a script that starts that runtime
+// without TLS to its providers. Without -short, it returns the path unchanged. The keys and the handshake of each start
+// of a provider take a third or more of a small plan's processor time.
 //
 // The script sets TF_DISABLE_PLUGIN_TLS itself, so the runner does not see that variable, and behaves as it does for
 // users.

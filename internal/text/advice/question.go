@@ -30,8 +30,8 @@ type Answer struct {
 	Flags string
 }
 
-// Statement returns the clause that says what has happened to the resource. why is the run's own explanation, which is
-// added in brackets, and may be empty.
+// Statement returns the clause that says what has happened to the resource. The parameter why is the run's own
+// explanation, and may be empty. It is added in brackets, unless the provider cannot import the resource.
 func (q Question) Statement(why string) string {
 	if q.Kind == cause.LostSecret {
 		why = cmp.Or(why, "an import cannot read its "+q.Attribute)
@@ -91,7 +91,7 @@ func (q Question) dismissal(text string) Answer {
 }
 
 // imports returns an answer with --import for each candidate, or one that asks for the ID if there is no candidate.
-// when is the condition with which each answer's text begins.
+// Each answer's text begins with the given condition, such as "if the run has made it".
 func (q Question) imports(when string) (answers []Answer) {
 	if len(q.Candidates) == 0 {
 		answer := q.importByHand(when + ", import it")

@@ -53,8 +53,8 @@ func IsStopRequest(line string) bool {
 // IsRunEnd reports whether a line is the one in which the runner names the state of a run that has failed.
 func IsRunEnd(line string) bool { return runEnds().MatchString(line) }
 
-// Log shortens the log of one pod, line by line. Of an interrupt it shows only the runner's warning that it was asked
-// to stop. The zero value is ready to use.
+// Log shortens the log of one pod, line by line. After an interrupt, it shows the runner's warning that it was asked to
+// stop, and hides Terraform's routine messages about the interrupt. The zero value is ready to use.
 type Log struct {
 	init    []string // the held-back lines of a running init, which are shown if it fails
 	failure []string // the held-back lines of an error after an interrupt; more may follow

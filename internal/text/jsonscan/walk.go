@@ -10,8 +10,8 @@ import (
 // maxDepth is the maximum nesting depth, the same as that of encoding/json.
 const maxDepth = 10_000
 
-// Object reads an object or null. For each key it calls member, which has to read the value. The key
-// is valid until the next one is read.
+// Object reads an object or null. For each key it calls the function member, which has to read the value. The key is
+// valid until the next one is read.
 func (s *Scanner) Object(member func(key []byte) error) error {
 	return s.list('{', '}', func() error {
 		if err := s.key(); err != nil {
@@ -21,7 +21,7 @@ func (s *Scanner) Object(member func(key []byte) error) error {
 	})
 }
 
-// Array reads an array or null. It calls element to read each value.
+// Array reads an array or null. It calls the function element to read each value.
 func (s *Scanner) Array(element func() error) error { return s.list('[', ']', element) }
 
 // Skip reads a value and discards it.
@@ -69,7 +69,7 @@ func (s *Scanner) Decode(target any) error {
 	return nil
 }
 
-// list reads an object, an array or null, with element reading each member.
+// list reads an object, an array or null. It calls the function element to read each member.
 func (s *Scanner) list(opening, closing byte, element func() error) error {
 	switch c := s.Peek(); {
 	case c == 'n':

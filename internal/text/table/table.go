@@ -18,10 +18,12 @@ import (
 // gap is the number of spaces between two columns.
 const gap = 2
 
-// Write writes rows in columns, under a heading unless that is nil. It makes cells [Printable], and
-// writes a dash for empty ones. If a terminal is narrower than the table, each row becomes a block
-// of lines with heading and cell, separated by blank lines, so that nothing is cut off. If w is not
-// a terminal, it always gets a table. The error is the one from w.
+// Write writes rows in columns, under a heading unless that is nil. It makes cells [Printable], and writes a dash for
+// empty ones. The error is the one from w.
+//
+// If the table has a heading, and w is a terminal that is too narrow for it, each row becomes a block of lines with
+// heading and cell, so that nothing is cut off. Blank lines separate the blocks. If w is not a terminal, it always gets
+// a table.
 func Write(w io.Writer, heading []string, rows [][]string) error {
 	var cells [][]string
 	for _, row := range rows {

@@ -42,8 +42,8 @@ func New(opts Options) *Authenticator {
 }
 
 // Authenticate implements statesrv.Authenticator. If there is a client certificate, it identifies the caller, and no
-// password is checked. A request that also has the password of a different user is refused, because the caller would
-// not act as the user they expect.
+// password is checked. If the server accepts passwords too, a request with a certificate and the password of a
+// different user is refused, because the caller would not act as the user they expect.
 func (a *Authenticator) Authenticate(r *http.Request) (statesrv.Identity, error) {
 	if name, ok := a.certified(r); ok {
 		user, _, both := r.BasicAuth()
@@ -108,8 +108,8 @@ func (a *Authenticator) byPassword(r *http.Request) (statesrv.Identity, error) {
 // errBusy means that too many passwords are being checked. It leads to a 503, so clients retry.
 var errBusy = errors.New("too many passwords are being checked: try again")
 
-// hashed runs check, which computes a password hash, once one of the hashSlots is free. It returns errBusy if too many
-// others are waiting, or if no slot becomes free in time.
+// hashed runs the function check, which computes a password hash, once one of the hashSlots is free. It returns errBusy
+// if too many other requests are waiting, or if no slot becomes free in time.
 func (a *Authenticator) hashed(ctx context.Context, check func() bool) (bool, error) {
 	select {
 	case a.queue <- struct{}{}:

@@ -88,9 +88,9 @@ type Reloader interface {
 	Paths() []string
 }
 
-// Watch reloads each of all at the interval every, and whenever the channel now receives a value, until ctx is done. It
-// calls tell after every change, and once for each error. It polls instead of watching the files, because a mounted
-// Secret is replaced by changing a symlink.
+// Watch keeps the given Reloaders up to date until ctx is done. It reloads them at a fixed interval (every), and
+// whenever a value arrives on a channel (now). It calls the function tell after each change, and once for each error.
+// It polls instead of watching the files, because a mounted Secret is replaced by changing a symlink.
 func Watch[S any](ctx context.Context, every time.Duration, now <-chan S, tell func(paths []string, err error), all ...Reloader) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()

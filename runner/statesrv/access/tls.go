@@ -45,7 +45,8 @@ func pool(pem []byte) (*x509.CertPool, error) {
 	return certs, nil
 }
 
-// ServerTLS returns a configuration that uses the current value of live for each handshake.
+// ServerTLS returns a TLS configuration that takes the current value of its argument for each handshake, so that
+// reloaded certificates are used.
 func ServerTLS(live *Live[*tls.Config]) *tls.Config {
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS12,

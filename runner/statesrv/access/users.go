@@ -195,7 +195,8 @@ func (u *user) may(state string, write bool) bool {
 	return len(u.patterns) == 0
 }
 
-// known reports whether the password was correct before.
+// known reports whether [Users.check] has already accepted this password for this user, so that no hash needs to be
+// computed.
 func (u *Users) known(name, password string) bool {
 	u.mu.Lock()
 	before := u.verified[name]

@@ -57,8 +57,8 @@ func (o *options) version(about string) *int {
 	return n
 }
 
-// parse accepts options before, between and after the arguments, and returns the arguments. It
-// returns a usage error if there are not exactly want of them.
+// parse accepts options before, between and after the arguments, and returns the arguments. It returns a usage error if
+// their number differs from the parameter want.
 func (o *options) parse(args []string, want int) ([]string, error) {
 	rest, err := o.parseAny(args)
 	if err == nil {
@@ -85,7 +85,8 @@ func (o *options) parseAny(args []string) ([]string, error) {
 	return rest, cmdline.CheckFormat(o.output, tableOutput, tableOutput, "json")
 }
 
-// print writes v as JSON for a program, or calls table for a person.
+// print writes v as JSON if -o asks for that. Otherwise it calls the given function, which prints the text for a
+// person.
 func (o *options) print(v any, table func()) error {
 	if o.output != "json" {
 		table()

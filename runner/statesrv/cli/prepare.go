@@ -48,8 +48,9 @@ func noRoom(err error) bool {
 // prepareEvery is how often the server tries a store again that could not be written to.
 const prepareEvery = 2 * time.Second
 
-// untilWritable makes the states read-only, with why as the reason, until the store can be prepared
-// or stop is called. If why is nil, it does nothing.
+// untilWritable makes the states read-only, and keeps trying in the background to prepare the store. Once that
+// succeeds, changes are allowed again. The last argument is the reason why the store cannot be written to. If it is
+// nil, untilWritable does nothing. The returned function ends the tries.
 func (s *server) untilWritable(ctx context.Context, states *statesrv.States, st store.Store, why error) (stop func()) {
 	if why == nil {
 		return func() {}

@@ -32,7 +32,7 @@ func whoami() string {
 	return name + "@" + host
 }
 
-// hangups delivers SIGHUPs, which ask a server to reload its files, until stop is called.
+// hangups delivers SIGHUPs, which ask a server to reload its files, until the returned function is called.
 func (*App) hangups() (signals <-chan os.Signal, stop func()) {
 	c := make(chan os.Signal, 1)
 	signal.Notify(c, syscall.SIGHUP)

@@ -87,7 +87,8 @@ func (s *server) run(ctx context.Context, states *statesrv.States) error {
 	return err
 }
 
-// background starts everything that runs besides the requests, until stop is called.
+// background starts the work that runs besides the requests: reloading users and certificates, and pruning. The
+// returned function stops that work.
 func (s *server) background(ctx context.Context, states *statesrv.States) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	hangups, quiet := s.app.hangups()
@@ -101,7 +102,8 @@ func (s *server) background(ctx context.Context, states *statesrv.States) (stop 
 	}
 }
 
-// prune prunes at once, and then every hour.
+// prune deletes the content of old versions at once, and then every hour. It does nothing without --max-versions or
+// --max-age.
 func (s *server) prune(ctx context.Context, states *statesrv.States) {
 	if s.opts.prune == (statesrv.PruneRules{}) {
 		return
@@ -149,8 +151,8 @@ func (s *server) handler(states *statesrv.States) http.Handler {
 	mux.Handle("/{$}", page)
 	mux.Handle(web.Path, page)
 	return s.guard(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		// Bypass the mux for states. It would redirect a path with a double slash or dots to another path, where api
-		// refuses such a path.
+		// Bypass the mux for the paths of states. The mux would redirect a path with a double slash or dots, but the
+		// state API has to refuse that path.
 		if strings.HasPrefix(r.URL.Path, "/states/") {
 			api.ServeHTTP(w, r)
 			return

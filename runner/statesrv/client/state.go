@@ -11,7 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 
-// List returns a page of at most limit states whose names follow after.
+// List returns a page of at most limit states. For the first page, pass "" as the parameter after. For each further
+// page, pass the Next of the page before.
 func (s *Server) List(ctx context.Context, after string, limit int) (page statesrv.StatusPage, err error) {
 	query := url.Values{"after": {after}, "limit": {strconv.Itoa(limit)}}
 	_, err = s.do(ctx, call{method: http.MethodGet, path: "/states", query: query, out: &page})

@@ -20,8 +20,8 @@ type Files interface {
 	Tail(name string, n int64) ([]byte, error)
 	// Put replaces a whole file: a reader sees either the old or the new bytes.
 	Put(name string, data []byte) error
-	// Link replaces name with a hard link to the file at from, and makes that file read-only,
-	// because a change to one would change both. from is relative to the directory.
+	// Link replaces the file name with a hard link to another file (from), whose path is relative to the directory. It
+	// makes that file read-only, because a change to one would change both.
 	Link(from, name string) error
 	// Extend replaces the last len(tail) bytes of the file with data. It returns ErrConflict if
 	// they are not equal to tail. An empty or absent file only matches an empty tail.

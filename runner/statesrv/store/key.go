@@ -26,8 +26,8 @@ func CheckKey(key string) error {
 	return nil
 }
 
-// Check returns the error of ctx if that is done, and otherwise the result of [CheckKey]. Every method of a [Store]
-// calls it first.
+// Check returns the error of ctx if that is done, and otherwise the result of [CheckKey]. A [Store] calls it in each
+// method that takes the key of a record.
 func Check(ctx context.Context, key string) error {
 	if err := ctx.Err(); err != nil {
 		return err

@@ -95,8 +95,8 @@ func (p proof) one(ctx context.Context, what string, lost error, write func(Stor
 	return won[0], p.read(ctx, won[0])
 }
 
-// race starts all writers at once, and returns the revisions of those that succeed. lost is the error that a losing
-// writer should get, and any other error is returned.
+// race starts all writers at once, and returns the revisions of those that succeed. The parameter lost is the error
+// that a losing writer should get, and any other error is returned.
 func (p proof) race(ctx context.Context, lost error, write func(Store, []byte) (Revision, error)) ([]Revision, error) {
 	var (
 		mu           sync.Mutex

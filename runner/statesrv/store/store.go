@@ -82,8 +82,8 @@ type Store interface {
 	// Swap replaces the record if it is at revision old. It returns ErrConflict if it is at another
 	// one, and ErrNotFound if there is no record.
 	Swap(ctx context.Context, key string, old Revision, data []byte) (Revision, error)
-	// List yields the segments directly below dir ("" is the top), each once, in ascending order.
-	// It is for people and cleanup, never for decisions.
+	// List yields the segments directly below dir ("" is the top), each once, in ascending order. It is for display,
+	// cleanup and finding damage. Only Create and Swap may decide between concurrent writers.
 	List(ctx context.Context, dir string) iter.Seq2[string, error]
 	// Remove deletes a record, and returns nil if there is none. It is for cleaning up records that
 	// nothing refers to, never for decisions.

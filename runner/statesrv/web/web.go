@@ -86,8 +86,9 @@ type request struct {
 	who  statesrv.Identity
 }
 
-// page runs do if the user may do it, and shows its error. what is "" for a page that changes
-// nothing.
+// page returns a handler that runs the function do if the user has the right to, and shows that function's error.
+// nameValue is the wildcard in the route that has the state's name, or "" for a page that is not about one state. The
+// action is "" for a page that changes nothing.
 func (p *pages) page(nameValue string, what statesrv.Action, do func(http.ResponseWriter, request) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		who, err := p.opts.Auth.Authenticate(r)

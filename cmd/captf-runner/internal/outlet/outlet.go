@@ -43,8 +43,8 @@ type Outlet struct {
 	done  bool      // Close was called
 }
 
-// New returns an outlet that writes to w. Once stopped is closed, it uses the shorter patience.
-// Every outlet has to be closed.
+// New returns an outlet that writes to w. Once the channel stopped is closed, the outlet uses [Patience.Stopped]
+// instead of [Patience.Running]. Every outlet has to be closed.
 func New(w io.Writer, patience Patience, stopped <-chan struct{}) *Outlet {
 	o := &Outlet{w: w, patience: patience, stopped: stopped, closed: make(chan struct{})}
 	o.moved.L = &o.mu
@@ -59,9 +59,9 @@ func New(w io.Writer, patience Patience, stopped <-chan struct{}) *Outlet {
 	return o
 }
 
-// Write queues p for the reader. It blocks only while the buffer is full and the reader still takes
-// something now and then. Otherwise it drops p, which is not an error. It returns the error of an
-// earlier write to w, for example because the pipe is closed.
+// Write queues p for the reader. If the buffer is full, Write waits for room, but only for as long as the reader keeps
+// taking text. If the reader has taken nothing for the time that [Patience] gives, Write drops p, which is not an
+// error. It returns the error of an earlier write to w, for example because the pipe is closed.
 func (o *Outlet) Write(p []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -161,7 +161,7 @@ func (o *Outlet) hurried() bool {
 }
 
 // wait blocks until the outlet changes, or its timer fires. It returns false without waiting if writing has failed, or
-// if the reader has taken nothing for the time patience.
+// if the reader has taken nothing for at least the given duration.
 func (o *Outlet) wait(patience time.Duration) bool {
 	left := patience - time.Since(o.since)
 	if o.err != nil || left <= 0 {

@@ -20,8 +20,8 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// View makes the Secrets and Leases with the suffix stored look as if they had the suffix own, which is derived from
-// the stack. If the two are the same, it changes nothing.
+// View makes the Secrets and Leases of a state appear under the suffix that is derived from the stack (own), although
+// they are stored under another suffix (stored). If the two suffixes are the same, it changes nothing.
 type View struct{ own, stored string }
 
 // New returns the view in which the state with this suffix appears as the state of the stack o.

@@ -64,8 +64,9 @@ func (s Stack) CheckLock(ctx context.Context) (lock.Finding, error) {
 	return stacklock.Checker{Leases: s.Clients.Leases, Pods: s.Clients.Pods, Launched: s.Clients.Phase}.Check(ctx, s.Object, s.Suffix)
 }
 
-// Locked takes the state's lock in the name of operation, calls work with the new lock's ID, and releases the lock. If
-// stale is not empty, it is the ID of an existing lock that may be taken over.
+// Locked takes the state's lock, calls the function work with the new lock's ID, and releases the lock. The lock info
+// names the given operation. If the parameter stale is not empty, it is the ID of an existing lock that may be taken
+// over.
 func (s Stack) Locked(ctx context.Context, operation, stale string, work func(ctx context.Context, lockID string) error) error {
 	labels, err := s.Labels()
 	if err != nil {
@@ -90,7 +91,8 @@ func (s Stack) Locked(ctx context.Context, operation, stale string, work func(ct
 	return errors.Join(err, errRelease)
 }
 
-// CheckJobs returns an error unless every Job has ended, and its outcome is recorded.
+// CheckJobs returns an error unless every Job has ended, and its outcome is recorded. A Job of CAPTF's controller only
+// has to have ended.
 func (s Stack) CheckJobs(runs []launch.Run) error {
 	for _, run := range runs {
 		switch {
@@ -123,7 +125,7 @@ func (s Stack) CheckSecrets(set *chunks.Set) error {
 	return nil
 }
 
-// Unsaved returns the Jobs that could not save their state, and so keep others from starting.
+// Unsaved returns the names of the Jobs that could not save their state, and so keep other Jobs from starting.
 func Unsaved(runs []launch.Run) (jobs []string) {
 	for i, run := range runs {
 		//lint:ignore SA1019 captf must judge by the launcher's own rule

@@ -16,7 +16,8 @@ import (
 )
 
 // Keep backs up the state in set, checks that the backup can be read, and returns the names of the backup's Secrets. It
-// returns none if the set holds no state.
+// returns no names if the set holds no state. A state that is damaged or too large for a backup is copied byte for byte
+// instead, see [Stack.setAside].
 func (s Stack) Keep(ctx context.Context, set *chunks.Set) (kept []string, err error) {
 	if set.Unclaimed() || set.Unfilled() {
 		return nil, nil

@@ -12,9 +12,9 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// ofConditions returns a finding for each status condition of the stack's Workspace. It leaves out messages that the
-// findings in others already have. No condition counts as a problem, because most bad conditions are temporary, and the
-// other findings cover their causes.
+// ofConditions returns a finding for each status condition of the stack's Workspace, except the condition about the
+// state. It leaves out a condition's message if one of the given findings already has it. No condition counts as a
+// problem, because most bad conditions are temporary, and the other findings cover their causes.
 func (s Observed) ofConditions(others []Finding) (all []Finding) {
 	if s.ConditionsErr != nil {
 		return []Finding{{Area: "status", Level: Note, Text: s.ConditionsErr.Error()}}

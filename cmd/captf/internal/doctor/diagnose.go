@@ -28,7 +28,7 @@ type Level string
 
 const (
 	Fine    Level = "ok"
-	Note    Level = "note"    // good to know, but resolves itself
+	Note    Level = "note"    // good to know, but not a problem
 	Problem Level = "problem" // needs a person
 )
 
@@ -200,7 +200,7 @@ func (s Observed) withoutState() Finding {
 	return Finding{Level: Note, Text: "no stack of this name has a state, a Job or a copy", Next: s.State.Next}
 }
 
-// gone reports whether there is no state and none is expected.
+// gone reports whether the stack has no state, and no Job shows that it should have one.
 func (s Observed) gone() bool {
 	//lint:ignore SA1019 captf must judge by the launcher's own rule
 	return state.ReasonOf(s.State.Err) == state.NotFound && !launch.Applied(s.Runs)
@@ -233,8 +233,8 @@ func (s Observed) compareAndRestore(c backup.Set, flags ...string) []next.Part {
 	return append([]next.Part{do("look first:", s.compare(c.Name))}, restore...)
 }
 
-// restoreNewest returns the steps that restore the newest complete copy, for a state that is missing or unreadable. If
-// there is none, they list the Secrets that exist.
+// restoreNewest returns the steps that restore the newest complete backup or rescue set, for a state that is missing or
+// unreadable. If there is no complete one, the steps list the Secrets that exist.
 func (s Observed) restoreNewest() []next.Part {
 	if best, ok := s.newest(); ok {
 		return s.restore(best)

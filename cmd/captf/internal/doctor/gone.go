@@ -10,7 +10,8 @@ import (
 // newest Job that exists is then older, and says nothing about the stack. That is usual after the restore of a cluster,
 // which brings back only Jobs that have not completed.
 //
-// The caller must make sure that s.Runs is not empty, or that the last run is that of a plain Job.
+// The caller must make sure that s.Runs is not empty, or that the last run is a Job that the user has created from a
+// manifest.
 func (s Observed) ofGoneSuccess() []Finding {
 	last := s.Summary.Last
 	if last == nil || last.Plain != nil || last.Outcome != string(launch.Succeeded) {

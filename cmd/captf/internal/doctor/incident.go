@@ -10,7 +10,7 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 )
 
-// hasIncident reports whether a run has stopped that a person has to launch again. Such a run gets one finding, and its
+// hasIncident reports whether a run has stopped that a person has to launch again. That run gets one finding, and its
 // Jobs, its stale lock and its journal get no advice of their own.
 func (s Observed) hasIncident() bool {
 	return s.Stopped != nil && !s.Stopped.Managed() && !s.isForgotten(s.Stopped.Latest())
@@ -22,8 +22,9 @@ func (s Observed) isForgotten(r *history.Run) bool {
 	return s.Forgotten != "" && !r.Started.After(s.ForgottenAt)
 }
 
-// InterruptedAlone returns the last run if it was interrupted and nobody will repeat it, although the history shows no
-// stopped run to continue. It returns nil otherwise, and for a run that was cancelled or belongs to a controller.
+// InterruptedAlone returns the last run if it was interrupted, and the history shows no stopped run to continue. Nobody
+// will repeat the returned run unless a person does. The result is nil if the run was cancelled or belongs to a
+// controller, if it is a user's own Job, or if a state has to be restored first.
 func (s Observed) InterruptedAlone() *launch.Run {
 	if s.Stopped != nil || s.Summary.Waits == history.Restore || len(s.Runs) == 0 || s.lastIsPlain() {
 		return nil
@@ -63,8 +64,8 @@ func (s Observed) Incident() (Finding, bool) {
 		sentences = append(sentences, text)
 	}
 	f.Text = strings.Join(sentences, " ")
-	// Point to captf state recover if there are questions or only alternatives. A plain Job has no next command in any
-	// case, because no command creates it again.
+	// Point to captf state recover if there are questions, or if the advice has only alternatives. For a user's own Job
+	// an empty Next does not mean that: no command creates such a Job again.
 	needsChoice := len(step.Asks) > 0 || (f.Next == "" && s.Stopped.Latest().Plain == nil)
 	if needsChoice {
 		f.Next = s.command("state recover")

@@ -120,7 +120,8 @@ func (s Observed) ended(r launch.Run) Finding {
 	return Finding{Level: Problem, Text: text}.with(s.afterFailure(r, o))
 }
 
-// stateUnsaved is the finding for a Job that could not save its state, after which nothing may run.
+// stateUnsaved is the finding for a Job that could not save its state. Nothing else may run after that Job, unless it
+// has left a journal from which the next run recovers.
 func (s Observed) stateUnsaved(r launch.Run, o launch.Outcome, text string) Finding {
 	f := Finding{Level: Problem, Text: text + "; restore its state before running anything else", Next: s.command("state rescue")}
 	switch res := o.Result; {

@@ -23,7 +23,8 @@ import (
 	"github.com/captf/captf-runner/runner/state/backup"
 )
 
-// Observed is the input of a diagnosis. Each part was either read or has the error of the attempt.
+// Observed is everything that captf doctor has read about a stack, and is the input of a diagnosis. If a part could not
+// be read, the error is in the matching field whose name ends in Err.
 type Observed struct {
 	Object naming.Object
 	// Name is the stack as the user types it. Captf and Kubectl are those programs, with the flags that choose the
@@ -34,11 +35,11 @@ type Observed struct {
 	SilentErr    error // the cluster does not answer or rejects the login: nothing else was read
 	NamespaceErr error // the namespace does not exist
 
-	Conditions    []metav1.Condition // of the Workspace of this name, if there is one
+	Conditions    []metav1.Condition // the status conditions of the Workspace with the stack's name, if there is one
 	ConditionsErr error
 
 	// Twin warns that another stack's state has the same resources. Forgotten warns that the state was removed with
-	// captf state forget, at ForgottenAt. Both occur for the old name of a renamed stack, and are usually empty.
+	// captf state forget, at ForgottenAt. Both warnings are usually empty, and typically occur when a stack is renamed.
 	Twin, Forgotten string
 	ForgottenAt     time.Time
 

@@ -23,7 +23,7 @@ func (s Observed) isStandalone() bool {
 	return run != nil && run.Plain != nil
 }
 
-// pullAndPush returns the command that restores a copy without a Job.
+// pullAndPush returns the command that restores a backup or a rescue set without a Job.
 func (s Observed) pullAndPush(c backup.Set) string {
 	command := s.pull(c.Name) + " | " + s.command("state push", "- --force")
 	if c.Size > state.ChunkSize {

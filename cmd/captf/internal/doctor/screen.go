@@ -28,8 +28,8 @@ func (f Finding) with(steps ...next.Part) Finding {
 // indent is the width of the two columns before a finding's text.
 const indent = 13
 
-// Screen returns the findings as a person sees them: those that need a person first, and each command on a line of
-// its own. width is that of the terminal, or 0.
+// Screen formats the findings for a terminal. Findings that need a person come first, and each command is on a line of
+// its own. width is the terminal's width in columns, or 0 for no wrapping.
 func Screen(findings []Finding, width int) string {
 	findings = slices.Clone(findings)
 	slices.SortStableFunc(findings, func(a, b Finding) int { return a.Level.rank() - b.Level.rank() })

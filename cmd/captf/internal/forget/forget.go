@@ -39,7 +39,7 @@ type Present struct {
 	Copies  []backup.Set
 
 	lock   lock.Finding
-	runs   []launch.Run           // the stack's Jobs; none if the state has another suffix than they use
+	runs   []launch.Run           // the stack's Jobs; empty if the state is stored under another suffix than the Jobs use
 	leases []coordinationv1.Lease // all Leases of the namespace
 	// jobOwners has the owners of the Jobs whose labels name this stack. It is only set if the state is
 	// [byhand.Stack.Misplaced].
@@ -49,7 +49,8 @@ type Present struct {
 	live, dead []string
 }
 
-// Look returns what the stack has, and an error unless that may be forgotten. It changes nothing.
+// Look returns everything that is stored for the stack. It also returns an error if the state must not be forgotten. It
+// changes nothing.
 func (r Request) Look(ctx context.Context) (Present, error) {
 	p, err := r.gather(ctx)
 	if err == nil {
@@ -145,9 +146,9 @@ func (r Request) usesLease(name string) bool {
 	return false
 }
 
-// Do backs up and deletes the state, under its lock. shown is the result of [Request.Look] that the user has agreed to,
-// and Do fails if the state has changed since. It returns the names of the backup's Secrets, even together with an
-// error. After an error it can be called again.
+// Do backs up and deletes the state, under its lock. The parameter shown is the result of [Request.Look] that the user
+// has agreed to, and Do fails if the state has changed since. It returns the names of the backup's Secrets, even
+// together with an error. After an error it can be called again.
 func (r Request) Do(ctx context.Context, shown Present) (kept []string, err error) {
 	err = r.Locked(ctx, operation, shown.lock.Lock.ID(), func(ctx context.Context, lockID string) error {
 		p, err := r.Look(ctx)

@@ -65,9 +65,11 @@ func (r Request) controller(p Present) string {
 }
 
 // longNamedOwner returns the kind and name of the custom resource from which the state's suffix is derived, or "" if
-// there is none. It is for a state that seems to be from another namespace. The labels have only a hash of a name with
-// over 63 characters, so the state of such a resource looks the same. Its owner references tell the two cases apart,
-// because they have the full name.
+// there is none.
+//
+// It is for a state whose suffix does not match the stack in its labels. Such a state was restored from another
+// namespace, or belongs to a resource whose name has over 63 characters, of which the labels have only a hash. The
+// owner references tell the two cases apart, because they have the full name.
 func (r Request) longNamedOwner(p Present) string {
 	owners := slices.Clone(p.jobOwners)
 	for _, secret := range p.State.Found {

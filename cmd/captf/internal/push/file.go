@@ -17,8 +17,8 @@ type File struct {
 	plain, compressed []byte
 }
 
-// NewFile checks the content of a state file, and compresses it as the kubernetes backend does. split is true if the
-// stack's runtime can read a state that is split over several Secrets, as Terraform can and OpenTofu cannot.
+// NewFile checks the content of a state file, and compresses it as the kubernetes backend does. The parameter split is
+// true if the stack's runtime can read a state from several Secrets, as Terraform can and OpenTofu cannot.
 func NewFile(plain []byte, split bool) (File, error) {
 	sum, err := state.ReadJSON(bytes.NewReader(plain))
 	switch {

@@ -25,7 +25,7 @@ type Request struct {
 type Done struct {
 	Written bool     // false if the Secrets had this state already
 	Kept    []string // the Secrets with a copy of what was replaced
-	Unsaved []string // the Jobs that still keep others from starting, because they could not save their state
+	Unsaved []string // the Jobs that could not save their state, and so still keep other Jobs from starting
 	Twins   []Twin
 }
 

@@ -71,8 +71,8 @@ func (p present) ownJournal() journal.Journal {
 	return journal.Journal{Runs: own}
 }
 
-// copyJournals adds the journals of the twins with GivesJournal to the stack's own journal. If the push does not change
-// the state, a journal that was copied before is not copied again, because a person may since have answered its
+// copyJournals adds the journal of each [Twin] that has GivesJournal to the stack's own journal. If the push does not
+// change the state, a journal that was copied before is not copied again, because a person may since have answered its
 // questions in this stack.
 func (r Request) copyJournals(ctx context.Context, p present, stateChanges bool) error {
 	merged := journal.Journal{Runs: slices.Clone(p.journal.Runs)}
@@ -110,8 +110,8 @@ func (r Request) copyJournals(ctx context.Context, p present, stateChanges bool)
 	return nil
 }
 
-// markJournals marks the twins' journals as copied. captf state forget then accepts a twin although its recovery is
-// pending.
+// markJournals marks the journal of each [Twin] that has GivesJournal as copied. captf state forget then agrees to
+// delete that other state, although its recovery is pending.
 func (r Request) markJournals(ctx context.Context, twins []Twin) error {
 	for _, twin := range twins {
 		if !twin.GivesJournal {

@@ -17,8 +17,9 @@ func joinValues(args []string) []string {
 	return flags
 }
 
-// joinSpelled joins the flags in args with their values, as [joinValues] describes. spelling has another form of each
-// argument, such as the one before $(NAME) was expanded, and spelled is that list joined at the same places.
+// joinSpelled joins the flags in args with their values, as [joinValues] describes. The list spelling has another form
+// of each argument, such as the form before $(NAME) was expanded. The second result is that list, joined at the same
+// places.
 func joinSpelled(args, spelling []string) (flags, spelled []string) {
 	for i, arg := range args {
 		last := len(flags) - 1
@@ -91,16 +92,17 @@ func (r *Replay) unset(f runflag.Flag) {
 	delete(r.env, f.Env())
 }
 
-// pinRoot replaces the Job's --root with root, which names a fixed commit. It sets the flag's environment variable and
-// not an argument, because the source may have come from a Secret and must not appear in the script.
+// pinRoot replaces the Job's --root with the given git source, which names a fixed commit. It sets the flag's
+// environment variable and not an argument, because the source may have come from a Secret and must not appear in the
+// script.
 func (r *Replay) pinRoot(root string) {
 	r.unset(runflag.Source)
 	r.env[runflag.Source.Env()], r.pinnedRoot = root, root
 }
 
-// repeats reports whether the replay gets the Job's flag with this name. It does not get flags that only concern the
-// real run, or unknown flags, which are added to r.Missing. spelling is the flag or its variable as the Job has it, for
-// that message.
+// repeats reports whether the replay gets the Job's flag with this name. It does not get a flag that only concerns the
+// real run. Nor does it get an unknown flag, for which repeats adds a warning to r.Missing. The parameter spelling is
+// the flag or its variable as the Job has it, for that warning.
 func (r *Replay) repeats(name, spelling string) bool {
 	flag, known := runflag.All[name]
 	if !known { // an unknown flag might make the replay change something

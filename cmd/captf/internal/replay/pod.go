@@ -21,7 +21,8 @@ import (
 )
 
 // findPod sets r.pod. For docker it prefers the Job's newest pod to its template, because the pod has what admission
-// webhooks have added. For a debug pod it takes the template, because the webhooks will change the new pod again.
+// webhooks have added. For a debug pod it takes the template, because the webhooks will change the new pod again. A pod
+// that the user has named is taken as it is.
 func (r *Replay) findPod(ctx context.Context) error {
 	if r.options.Pod != nil {
 		r.pod = *r.options.Pod

@@ -86,7 +86,7 @@ type Replay struct {
 	hasSecretRoot bool     // the value of --root comes from a Secret
 	pinnedRoot    string   // for a root module from git: its source, fixed to the commit that the Job had
 	module        string   // the absolute path of the module that a generated root module calls, or ""
-	call          string   // the name of the module block that calls it
+	call          string   // the name of the module block that calls the module in the field above
 	inputs        []string // the flags that are written into the script
 
 	files    map[string][]byte // the files to write, by their paths in the folder

@@ -11,7 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// pathOf returns the path in the container that a flag names, or else the default.
+// pathOf returns the absolute path in the container that the flag f names, or byDefault if the flag is not set. It
+// returns "" if the value is empty or a git source.
 func (r *Replay) pathOf(f runflag.Flag, byDefault string) string {
 	value := cmp.Or(r.value(f), byDefault)
 	if value == "" || gitsource.Is(value) {
@@ -30,7 +31,8 @@ func (r *Replay) rootPath() string {
 
 func (r *Replay) workPath() string { return r.pathOf(runflag.Workdir, naming.WorkPath) }
 
-// isCacheOrRescue reports whether at is the path of --provider-cache or of --rescue-dir. A plan needs neither volume.
+// isCacheOrRescue reports whether a mount path is the directory of --provider-cache or of --rescue-dir. A plan needs
+// neither volume.
 func (r *Replay) isCacheOrRescue(at string) bool {
 	return at == r.pathOf(runflag.ProviderCache, "") || at == r.pathOf(runflag.RescueDir, "")
 }

@@ -58,8 +58,8 @@ const usersText = `# ssh refuses to run as a user without an entry. For rootless
 const refuseOld = `	echo "this runner has no command debug: give captf debug a newer one with --runner-image" >&2`
 
 // planWithOld is the part of the script for a runner without the command debug: it runs a real plan instead. Its
-// argument is the flags that make the run a plan. It asks docker for a terminal, because such a runner prints the diff
-// only there.
+// argument is the flags that make the run a plan. It asks docker for a terminal, because that older runner prints the
+// diff only to a terminal.
 const planWithOld = `
 	case ${1--} in -*) ;; *) exit 2 ;; esac
 	for arg; do case $arg in -- | -op | --op | -op=* | --op=*) exit 2 ;; esac; done

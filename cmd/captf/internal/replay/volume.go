@@ -178,7 +178,7 @@ func (r *Replay) gatherVolume(ctx context.Context, v corev1.Volume) error {
 	return nil
 }
 
-// readVolume calls add for each file that a volume has from Secrets and ConfigMaps.
+// readVolume calls the function add for each file that a volume has from Secrets and ConfigMaps.
 func (r *Replay) readVolume(ctx context.Context, v corev1.Volume, add func(name string, value []byte)) error {
 	sources, _ := sourcesOf(v)
 	for _, s := range sources {
@@ -189,8 +189,8 @@ func (r *Replay) readVolume(ctx context.Context, v corev1.Volume, add func(name 
 	return nil
 }
 
-// read calls add with the name and the value of each key that the pod takes from a Secret or a ConfigMap. A missing
-// optional source is no error.
+// read calls the function add with the name and the value of each key that the pod takes from a Secret or a ConfigMap.
+// A missing optional source is no error.
 func (r *Replay) read(ctx context.Context, s source, add func(name string, value []byte)) error {
 	data, err := r.get(ctx, s)
 	if absent.Is(err) && s.optional != nil && *s.optional {

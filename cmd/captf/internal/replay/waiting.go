@@ -59,7 +59,7 @@ func InPod(ctx context.Context, api typedv1.CoreV1Interface, job *batchv1.Job, o
 }
 
 // findsPodsBy reports whether the Job controller, a launcher or CAPTF's controller finds its pods by this label. The
-// debug pod must not have such a label.
+// debug pod must not have any of these labels, or it would be taken for a pod of the Job.
 func (r *Replay) findsPodsBy(label string) bool {
 	// a Job with manualSelector may select by any label
 	selector := cmp.Or(r.job.Spec.Selector, &metav1.LabelSelector{})

@@ -61,8 +61,9 @@ func (s Store) Begin(ctx context.Context, o naming.Object, change func(history.H
 	return err
 }
 
-// Change replaces the stack's history by what change returns. After a conflict with another writer it starts again,
-// until ctx ends. It never overwrites a Secret that it cannot decode, and never stores a history without runs.
+// Change replaces the stack's history by the result of the function change. After a conflict with another writer it
+// starts again, until ctx ends. It never overwrites a Secret that it cannot decode, and never stores a history without
+// runs.
 func (s Store) Change(ctx context.Context, o naming.Object, change func(history.History) history.History) error {
 	return swap.Repeat(ctx, func() error {
 		before, stored, err := s.read(ctx, naming.Suffix(o))
@@ -81,8 +82,8 @@ func (s Store) Change(ctx context.Context, o naming.Object, change func(history.
 	})
 }
 
-// write updates old, the Secret as it was read, and fails if that has changed since. If old is nil, it creates the
-// Secret.
+// write stores the history h. If old, the Secret as it was read, is nil, write creates the Secret. Otherwise it updates
+// the Secret, and fails if that has changed since it was read.
 func (s Store) write(ctx context.Context, o naming.Object, h history.History, old *secret.Secret) error {
 	meta, data, err := h.Encode(o)
 	if err != nil {
@@ -96,7 +97,8 @@ func (s Store) write(ctx context.Context, o naming.Object, h history.History, ol
 	return s.Secrets.Update(ctx, old)
 }
 
-// overlay merges ours into a copy of theirs, so that an update keeps the labels or annotations that others have added.
+// overlay returns a copy of the first map, with the entries of the second added. So an update of a Secret keeps the
+// labels or annotations that others have added.
 func overlay(theirs, ours map[string]string) map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, theirs)

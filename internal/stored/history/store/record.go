@@ -22,7 +22,8 @@ func (s Store) Begin(ctx context.Context, o naming.Object, change func(history.H
 	return s.records().Begin(ctx, o, change)
 }
 
-// Change replaces the stack's history by what change returns, and retries after a conflict. See [record.Store.Change].
+// Change replaces the stack's history by the result of the function change, and retries after a conflict. See
+// [record.Store.Change].
 func (s Store) Change(ctx context.Context, o naming.Object, change func(history.History) history.History) error {
 	return s.records().Change(ctx, o, change)
 }

@@ -56,7 +56,7 @@ func (s Store) Expire(ctx context.Context, now time.Time, removeJobs func(contex
 }
 
 // remove deletes an expired history, with its stack's Jobs, logs and approvals. It deletes the history last, because
-// without it a later call would not find the rest.
+// without it a later call would not find the rest. It deletes nothing if the stack has a state again.
 func (s Store) remove(ctx context.Context, expired metav1.ObjectMeta, cutoff time.Time, removeJobs func(context.Context, naming.Object) error) error {
 	suffix := expired.Labels[history.Label]
 	if expired.Name != history.SecretName(suffix) {

@@ -198,7 +198,8 @@ func (s *Store) entries(ctx context.Context, dir string) ([]fs.DirEntry, error) 
 	return entries, err
 }
 
-// Remove implements store.Store. It removes the record's file first, and then the ".spare-" file that swaps of it use.
+// Remove implements store.Store. It removes the record's file first, and then the record's ".spare-" file, which Swap
+// writes to.
 func (s *Store) Remove(ctx context.Context, key string) error {
 	if err := store.Check(ctx, key); err != nil {
 		return err

@@ -18,8 +18,8 @@ type file struct {
 	dir, name string // for error messages
 }
 
-// openAt opens name in the directory with descriptor at, whose path within the store is dir. It
-// does not follow symlinks.
+// openAt opens the file name in a directory, without following symlinks. The first parameter is the directory's
+// descriptor, and dir is its path within the store.
 func openAt(at int, dir, name string, flag int, mode fs.FileMode) (*file, error) {
 	f := &file{dir: dir, name: name}
 	err := f.do("open", func() (err error) {

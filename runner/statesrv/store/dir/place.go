@@ -35,7 +35,8 @@ func (s *Store) at(dir string) (*place, error) {
 	return p, cmp.Or(closed, err)
 }
 
-// descend opens dir below the directory with descriptor top, whose path within the store is above.
+// descend opens dir, a path below an open directory. The parameter top is the descriptor of that open directory, and
+// the parameter above is its path within the store.
 func descend(top int, above, dir string) (*file, error) {
 	name, rest, deeper := strings.Cut(dir, "/")
 	f, err := openAt(top, above, name, os.O_RDONLY|unix.O_DIRECTORY, 0)

@@ -21,9 +21,9 @@ import (
 // while it reads, and a swap does not use a spare that is being read.
 const sparePrefix = ".spare-"
 
-// Reserve implements store.Reserver. It creates the spare with the size of data, unless there is
-// one already. The spare gets its name only once it is written, because from then on another swap
-// may use it.
+// Reserve implements store.Reserver. It creates the record's spare file, which the next swap writes to (see
+// [sparePrefix]), with the size of data. An existing spare file is kept. The file gets its name only once it is
+// written, because from then on another swap may use it.
 func (s *Store) Reserve(ctx context.Context, key string, data []byte) error {
 	if err := store.Check(ctx, key); err != nil {
 		return err
@@ -85,8 +85,9 @@ func (p *place) swap(name string, old store.Revision, data []byte) error {
 	return p.swapNew(name, now, data)
 }
 
-// swapSpare swaps by means of the spare. It returns false, and has changed nothing, if there is no
-// usable spare or the file system cannot exchange names.
+// swapSpare writes the new value into the record's spare file (see [sparePrefix]), and exchanges the names of the two
+// files. It returns false, and leaves the record unchanged, if there is no usable spare file or the file system cannot
+// exchange names.
 func (p *place) swapSpare(name string, data []byte) (done bool, err error) {
 	spare := sparePrefix + name
 	f, err := p.open(spare, os.O_RDWR, 0)
@@ -148,7 +149,8 @@ func (f *file) replace(data []byte) error {
 	return err
 }
 
-// swapNew swaps by means of a new file, and keeps the old one as the spare.
+// swapNew replaces a record with a new file, and keeps the old file for the next swap to write to (see [sparePrefix]).
+// The parameter now is the record's present value, which is put back if the swap fails.
 func (p *place) swapNew(name string, now, data []byte) error {
 	temp := tempPrefix + rand.Text()
 	if err := p.fresh(temp, name, 0o600, data); err != nil {
@@ -203,8 +205,8 @@ func (s *Store) readCurrent(ctx context.Context, key string) ([]byte, error) {
 	return nil, ctx.Err()
 }
 
-// readOnce makes one attempt to read a record. current is false if a swap has turned the opened file into the spare
-// before it could be locked, and the caller must try again.
+// readOnce makes one attempt to read a record. The result current is false if a swap has replaced the opened file
+// before it could be locked. The caller must then try again.
 func (s *Store) readOnce(ctx context.Context, key string) (data []byte, current bool, err error) {
 	p, err := s.at(path.Dir(key))
 	if err != nil {

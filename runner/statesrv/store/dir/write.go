@@ -39,7 +39,7 @@ func (s *Store) Keep(ctx context.Context, key string, data []byte) error {
 	return s.create(ctx, key, func(p *place, name string) error { return p.fresh(name, name, 0o400, data) })
 }
 
-// create calls put, which must create the file, and then makes the file's name durable.
+// create calls the function put, which must create the file, and then makes the file's name durable.
 func (s *Store) create(ctx context.Context, key string, put func(p *place, name string) error) error {
 	if err := store.Check(ctx, key); err != nil {
 		return err

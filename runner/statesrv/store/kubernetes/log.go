@@ -66,7 +66,8 @@ func (s *Store) Append(ctx context.Context, key string, line []byte) error {
 	return fmt.Errorf("append to %s: %d other writers got ahead: %w", key, appendTries, store.ErrConflict)
 }
 
-// appendTo adds a line to one record, or returns full as true if there is no room.
+// appendTo adds a line to one record of a log. If the record has no room for the line, it writes nothing and returns
+// true.
 func (s *Store) appendTo(ctx context.Context, record string, line []byte) (full bool, err error) {
 	rec, err := s.Get(ctx, record)
 	if errors.Is(err, store.ErrNotFound) {
@@ -83,8 +84,9 @@ func (s *Store) appendTo(ctx context.Context, record string, line []byte) (full 
 	return false, err
 }
 
-// lastNumber returns the number of a log's last record, or 0 if there is none. If from, a remembered last number, is
-// not 0, it returns that without a listing, although more records may have followed.
+// lastNumber returns the number of a log's last record, or 0 if there is none. The parameter from is the last number
+// that this process remembers, or 0. If it is not 0, lastNumber returns it without a listing, although more records may
+// have followed.
 func (s *Store) lastNumber(ctx context.Context, key string, from int) (int, error) {
 	if from > 0 {
 		return from, nil

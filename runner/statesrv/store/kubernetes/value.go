@@ -40,9 +40,9 @@ type value struct {
 	parts int
 }
 
-// encode compresses a value that is longer than plainSize. If the result does not fit into one
-// Secret, it passes each part to keep as soon as the part is full, because a large state must not
-// be in memory twice.
+// encode returns a value as it is stored. It compresses a value that is longer than plainSize. If the result does not
+// fit into one Secret, it passes each part to the function keep as soon as the part is full, because a large state must
+// not be in memory twice.
 func encode(raw []byte, keep keepPart) (value, error) {
 	if len(raw) <= plainSize {
 		return value{data: map[string][]byte{plainField: raw}}, nil

@@ -34,8 +34,8 @@ func (s *Store) ListAfter(ctx context.Context, dir, after string) iter.Seq2[stri
 	}
 }
 
-// names returns the sorted names directly below dir that sort after the name after. It reads all pages and sorts them
-// itself, because S3 sorts "a-b" before "a/", while the store must list "a" before "a-b".
+// names returns the sorted names directly below dir, starting behind the name in its last parameter. It reads all pages
+// and sorts them itself, because S3 sorts "a-b" before "a/", while the store must list "a" before "a-b".
 func (s *Store) names(ctx context.Context, dir, after string) ([]string, error) {
 	prefix := s.prefix
 	if dir != "" {

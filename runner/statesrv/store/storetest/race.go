@@ -17,8 +17,8 @@ const (
 	rounds = 5
 )
 
-// race lets many writers on several handles start at the same moment, and returns how many won. All
-// others must fail with lost.
+// race lets many writers on several handles start at the same moment, and returns how many won. Every other writer must
+// fail with the error that is passed as lost.
 func race(t *testing.T, open func() store.Store, lost error, write func(s store.Store, i int) error) int {
 	t.Helper()
 	handles := []store.Store{open(), open()}
