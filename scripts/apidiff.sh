@@ -18,6 +18,7 @@ releases=(
 	7992064a254a268dd0cbcd8729fc00aa0c54f593
 	beb5a56eac5144957a2c91fb4c39f72e442b553f
 	8acafcebc294f7398277a5a1a0d44afdbf759d74
+	0638ff915ad5a275b4487336871607b8c1415ebc
 )
 [ "${FULL:-0}" != 0 ] || releases=("${releases[-1]}")
 
