@@ -3,6 +3,7 @@
 package recovery
 
 import (
+	"bytes"
 	"net/http"
 	"os"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -64,6 +66,16 @@ func TestWhoMayHaveFinishedAKilledProvisioner(t *testing.T) {
 			}
 			harness.WantChanges(t, s.Must(t, 0, "destroy"), result.Changes{Destroy: 3})
 		}, "create destroy"},
+		"a release by hand": {func(t *testing.T, l *harness.Live) {
+			k := l.F.Backend.(*harness.Kubernetes)
+			l.Await(t, "the journal has the checkpoint's version", func() bool {
+				return k.Journal(t).Runs[0].Trusted.Serial == tfstate.ReadHeader(bytes.NewReader(k.State(t))).Serial
+			})
+			l.KillPod(t)
+		}, func(t *testing.T, s *site) {
+			s.kube.Release(t, s.kube.Holder(t))
+			s.Must(t, 0, "apply", shippedFlags...)
+		}, "create create"},
 		"a plan, a check and a refresh": {killPod, func(t *testing.T, s *site) {
 			s.Must(t, 0, "plan", s.nextJob(t)...)
 			s.Must(t, 0, "drift")

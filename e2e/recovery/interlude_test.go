@@ -3,6 +3,7 @@
 package recovery
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"os"
@@ -77,7 +78,7 @@ func secondApplies() map[string]secondApply {
 
 // interludes has what people do between a kill and the next apply, with the variables of that apply.
 var interludes = map[string][]string{
-	"nothing": secondRelease, "refresh": secondRelease, "by hand": secondRelease,
+	"nothing": secondRelease, "refresh": secondRelease, "by hand": secondRelease, "release": secondRelease,
 	"revert":       {"--var", "release=one"},
 	"other change": {"--var", "release=two", "--var", "other=second"},
 }
@@ -99,7 +100,8 @@ func TestRetryDeletesNoMoreThanTheBareRuntime(t *testing.T) {
 		for point := range strings.FieldsSeq(apply.points) {
 			for interlude := range interludes {
 				name := shape + "/" + point + "/" + interlude
-				if testing.Short() && !slices.Contains(quickInterludes, name) {
+				isNeedless := interlude == "release" && shape != "provisioner"
+				if isNeedless || (testing.Short() && !slices.Contains(quickInterludes, name)) {
 					continue
 				}
 				t.Run(name, func(t *testing.T) {
@@ -123,6 +125,9 @@ func killSecondApply(t *testing.T, runtime tools.Runtime, root, point string) *s
 	reached(l)
 	l.Await(t, "the journal is at rest", func() bool {
 		runs := k.Journal(t).Runs
+		if point == "in-setup" && len(runs) == 1 && runs[0].Trusted.Serial != tfstate.ReadHeader(bytes.NewReader(k.State(t))).Serial {
+			return false
+		}
 		isOnlyAnUpdate := strings.HasSuffix(point, "update-a")
 		return isOnlyAnUpdate || (len(runs) == 1 && time.Since(runs[0].LastWrite) > 300*time.Millisecond)
 	})
@@ -181,6 +186,8 @@ func judgeRetry(t *testing.T, s *site, interlude, question string) {
 	switch interlude {
 	case "refresh":
 		s.Must(t, 0, "refresh", s.nextJob(t, flags...)...)
+	case "release":
+		s.kube.Release(t, s.kube.Holder(t))
 	case "by hand":
 		log = s.finishByHand(t, flags...)
 	}

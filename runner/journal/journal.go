@@ -41,9 +41,9 @@ type Run struct {
 	// see them.
 	Lineage string `json:"lineage,omitempty"`
 	Lock    string `json:"lock,omitempty"`
-	// Trusted is the newest version of the state of which it is known that nobody has applied since this run died. The
-	// run that releases Lock sets it, and recoveries and refreshes keep it current. An older program drops the field,
-	// which only makes a recovery ask a person more often.
+	// Trusted is the newest version of the state of which it is known that nobody has applied since this run died. An
+	// apply sets it at its start, and after a checkpoint during a provisioner. So does the run that releases Lock, and
+	// recoveries and refreshes keep it current. An older program drops the field, and a recovery then trusts less.
 	Trusted StateVersion `json:"trusted,omitzero"`
 	// Busy is true if more creates may have begun since this record was written, because the run batches its writes. A
 	// Planned entry may then have begun.

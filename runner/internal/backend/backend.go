@@ -11,6 +11,7 @@
 package backend
 
 import (
+	"bytes"
 	"context"
 	"errors"
 
@@ -21,6 +22,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/runtime"
 )
 
 // ErrUnanswered means that a request was accepted, and no answer came.
@@ -51,6 +53,17 @@ type Backend interface {
 	Release(ctx context.Context, id string, command UnlockFunc) (lock.Unlock, error)
 	// Explain adds to a failure what the backend knows about its cause.
 	Explain(f *failure.Error)
+}
+
+// Header returns the lineage and the serial of the stored state. If only the runtime can reach the backend, it reads
+// them from the state that the function pull returns.
+func Header(ctx context.Context, b Backend, pull func(context.Context) ([]byte, runtime.Exit, error)) (tfstate.Header, error) {
+	header, err := b.Peek(ctx)
+	if !errors.Is(err, errors.ErrUnsupported) {
+		return header, err
+	}
+	state, _, err := pull(ctx)
+	return tfstate.ReadHeader(bytes.NewReader(state)), err
 }
 
 // UnlockFunc runs the runtime's force-unlock.

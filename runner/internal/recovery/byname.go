@@ -44,7 +44,7 @@ func (a *attempt) whyNotByName(imported object.Change) string {
 // use if it was imported because of its name, its tags or its age, or if somebody may have finished it by hand. The
 // argument forced has the addresses of --replace.
 func (a *attempt) whyReplaced(imported object.Change, status provider.Status, forced []string) string {
-	if !a.byName && !a.mayBeTwin && !a.mayBeFinishedByHand(imported.Before) {
+	if !a.byName && !a.mayBeTwin && !a.mayBeFinishedByHand(imported.Before, status) {
 		return ""
 	}
 	why := a.defect(imported, status)

@@ -164,7 +164,9 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 		return r.blocked(j, questions)
 	}
 	defer r.Dir.TrustProviders()()
-	r.judgeTrust(ctx, j)
+	if err := r.judgeTrust(ctx, j); err != nil {
+		return err
+	}
 	if err := r.pushRescued(ctx, j); err != nil {
 		return err
 	}

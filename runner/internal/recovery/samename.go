@@ -27,10 +27,13 @@ func (a *attempt) keepsStoredObject() bool {
 }
 
 // mayBeFinishedByHand reports whether somebody may have completed the imported object since the kill. The recovery
-// must not taint that object, even if a receipt has its name, unless the object itself shows that it is unfinished.
-func (a *attempt) mayBeFinishedByHand(imported object.Attributes) bool {
-	return a.mayHoldLiveObject() && a.inFlight() && object.Same(a.kind(), a.stored, imported) &&
-		!provider.CutOff(a.kind(), imported)
+// must not taint that object, even if a receipt has its name, unless it shows that it is unfinished or has failed.
+func (a *attempt) mayBeFinishedByHand(imported object.Attributes, status provider.Status) bool {
+	// A rollout can fail long after its create, and so can a Kubernetes workload other than a Job or a Pod.
+	wait, isWorkload := provider.WaitOf(a.kind())
+	mayFailLater := provider.RollsOut(a.kind()) || (isWorkload && !wait.RunsOnce)
+	isUnfinished := provider.CutOff(a.kind(), imported) || (status.Phase == provider.Failed && !mayFailLater)
+	return a.mayHoldLiveObject() && !a.trust.isUnchanged() && a.inFlight() && object.Same(a.kind(), a.stored, imported) && !isUnfinished
 }
 
 // judgeKept warns of each object that stays in the state by the rule of [attempt.keepsStoredObject], because its create

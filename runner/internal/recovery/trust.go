@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -14,32 +15,42 @@ import (
 // with plain Terraform. An object that the journal calls deleted or unfinished may then be live and complete.
 //
 // So a recovery takes an object out of the state on the journal's word only if it *trusts* the dead run's record:
-// nobody can have written the state since the kill. The run that releases the dead run's lock knows that. It records
-// the state's lineage and serial in [journal.Run.Trusted], and later runs trust the record while both are unchanged.
+// nobody can have written the state since the kill. An apply records the state's lineage and serial in
+// [journal.Run.Trusted], and so does the run that releases its lock. Later runs trust the record while both are
+// unchanged.
 //
-// There is one exception. If the backend shows no lock ID, as with S3, no record is ever trusted. A logical resource
-// whose provisioner was interrupted is then removed all the same, so that the apply runs the provisioner again.
+// If the backend shows no lock ID, as with S3, an unchanged state means only that nobody has finished an object by
+// hand. A replaced object stays in the state until its successor is proven. A logical resource whose provisioner was
+// interrupted is removed whatever the version is, so that the apply runs the provisioner again.
 
 // trust says whether the state is still as a dead run has left it.
 type trust int
 
 const (
-	// untracked is for a run whose lock had no visible ID, as with S3. No later run can tell who has released that lock.
+	// untracked is for a run whose lock had no visible ID, as with S3, unless it is unwritten.
 	untracked trust = iota
+	// unwritten is like trusted, for a run whose lock had no visible ID.
+	unwritten
 	// trusted means that only recoveries and refreshes have written the state since.
 	trusted
 	// doubted means that somebody may have applied since.
 	doubted
 )
 
+// isUnchanged reports whether nobody can have applied since the run died.
+func (t trust) isUnchanged() bool { return t == trusted || t == unwritten }
+
 // trustIn judges a dead run's record. The argument now is the present version of the state. The argument released is
 // the ID of the dead run's lock, if this run has released that lock.
 func trustIn(run journal.Run, now journal.StateVersion, released string) trust {
 	isRecorded := run.Trusted != journal.StateVersion{}
+	isCurrent := isRecorded && run.Trusted == now
 	switch {
+	case run.Lock == "" && isCurrent:
+		return unwritten
 	case run.Lock == "":
 		return untracked
-	case isRecorded && run.Trusted == now, !isRecorded && run.Lock == released:
+	case isCurrent, !isRecorded && run.Lock == released:
 		return trusted
 	}
 	return doubted
@@ -47,12 +58,16 @@ func trustIn(run journal.Run, now journal.StateVersion, released string) trust {
 
 // judgeTrust decides for each run in the journal whether its record is trusted. It has to be called before the recovery
 // first writes the state.
-func (r *Recovery) judgeTrust(ctx context.Context, j journal.Journal) {
+func (r *Recovery) judgeTrust(ctx context.Context, j journal.Journal) (err error) {
 	r.trust = map[string]trust{}
-	now := r.stateVersion(ctx)
+	var now journal.StateVersion
+	if slices.ContainsFunc(j.Runs, func(run journal.Run) bool { return run.Trusted != journal.StateVersion{} }) {
+		now, err = r.stateVersion(ctx)
+	}
 	for _, run := range j.Runs {
 		r.trust[run.ID] = trustIn(run, now, r.Locks.ReleasedStale())
 	}
+	return err
 }
 
 // triage returns the findings of the function [triage], and notes in each whether its run's record is trusted. If the
@@ -73,7 +88,8 @@ func (r *Recovery) triage(j journal.Journal, state tfstate.File) []finding {
 // because somebody may be waiting for that lock.
 func (r *Recovery) TrustReleased(ctx context.Context) {
 	if released := r.Locks.ReleasedStale(); released != "" && r.Recorder.Journal != nil {
-		r.recordTrust(ctx, func(run journal.Run) bool { return run.Lock == released })
+		now, _ := r.peek(ctx) // a backend that shows a lock's ID shows the version too
+		r.recordTrust(ctx, now, func(run journal.Run) bool { return run.Lock == released })
 	}
 }
 
@@ -81,19 +97,20 @@ func (r *Recovery) TrustReleased(ctx context.Context) {
 // recovery. Call it before the write, and call the returned function afterwards. A record that was trusted before the
 // write stays trusted, unless the write had to wait for somebody else's lock.
 func (r *Recovery) KeepTrust(ctx context.Context) (written func()) {
-	if !slices.Contains(slices.Collect(maps.Values(r.trust)), trusted) {
+	if !slices.ContainsFunc(slices.Collect(maps.Values(r.trust)), trust.isUnchanged) {
 		return func() {}
 	}
-	before, waited := r.stateVersion(ctx), r.Steps.Budget.Used
+	before, _ := r.stateVersion(ctx) // if either read fails, a later run only trusts less
+	waited := r.Steps.Budget.Used
 	return func() {
 		if r.Steps.Budget.Used == waited { // otherwise somebody else has had the lock in between
-			r.recordTrust(ctx, func(run journal.Run) bool { return trustIn(run, before, "") == trusted })
+			now, _ := r.stateVersion(ctx)
+			r.recordTrust(ctx, now, func(run journal.Run) bool { return trustIn(run, before, "").isUnchanged() })
 		}
 	}
 }
 
-func (r *Recovery) recordTrust(ctx context.Context, isTrusted func(journal.Run) bool) {
-	now := r.stateVersion(ctx)
+func (r *Recovery) recordTrust(ctx context.Context, now journal.StateVersion, isTrusted func(journal.Run) bool) {
 	_ = r.update(ctx, func(j *journal.Journal) { // if this fails, a later run only asks more
 		for i, run := range j.Runs {
 			if isTrusted(run) {
@@ -104,10 +121,18 @@ func (r *Recovery) recordTrust(ctx context.Context, isTrusted func(journal.Run) 
 }
 
 // stateVersion returns the lineage and the serial of the stored state. It returns zero if they cannot be read, and no
-// record is trusted for that value.
-func (r *Recovery) stateVersion(ctx context.Context) journal.StateVersion {
+// record is trusted for that value. Only a failed pull is an error, because a peek fails for a missing state too.
+func (r *Recovery) stateVersion(ctx context.Context) (journal.StateVersion, error) {
+	if now, err := r.peek(ctx); !errors.Is(err, errors.ErrUnsupported) {
+		return now, nil
+	}
+	state, err := r.Pull(ctx)
+	return journal.StateVersion{Serial: state.Serial, Lineage: state.Lineage}, err
+}
+
+func (r *Recovery) peek(ctx context.Context) (journal.StateVersion, error) {
 	ctx, cancel := timeout.AfterStep(ctx, r.Steps.Stop)
 	defer cancel()
-	header, _ := r.Backend.Peek(ctx)
-	return journal.StateVersion(header)
+	header, err := r.Backend.Peek(ctx)
+	return journal.StateVersion(header), err
 }

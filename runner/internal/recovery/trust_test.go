@@ -10,6 +10,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/lock"
@@ -178,6 +179,72 @@ func TestReplacementThatKeepsItsName(t *testing.T) {
 			s.state = s.withObject(stateOf(""), b.Address, "", attributes{"id": "old", "region": "east"})
 		}},
 	}.check(t)
+}
+
+// recordVersion gives the killed run the present version of the state, as an apply records it.
+func (s *stack) recordVersion() {
+	s.killed.Trusted = journal.StateVersion(tfstate.ReadHeader(bytes.NewReader(s.state)))
+}
+
+func TestVersionThatTheKilledRunHasRecorded(t *testing.T) {
+	const kept = "WARN.*already has an object of the same name"
+	inS3 := func(s *stack, b *block) { b.provisioned, s.killed.Lock = true, ""; s.recordVersion() }
+	scenarios{
+		"a person has released the lock": {goesOn, "", "makes new ones", func(s *stack) { s.provisioning("dead"); s.recordVersion() }},
+		"and has applied":                {asks, "a=new", mayBeFinishedByHand, func(s *stack) { s.provisioning("dead"); s.recordVersion(); s.rewrite() }},
+		"a later save, and its own release": {goesOn, "", "makes new ones", func(s *stack) {
+			s.provisioning("dead")
+			s.recordVersion()
+			s.rewrite()
+			s.nextRun(naming.Apply, "dead")
+		}},
+		"no lock ID, and proof":    {goesOn, "a=old tainted", "", func(s *stack) { inS3(s, s.sameName(s.accepted)) }},
+		"no lock ID, and no proof": {goesOn, "a=old", kept, func(s *stack) { inS3(s, s.sameName(s.started)) }},
+		"no lock ID, and a write":  {goesOn, "a=old", kept, func(s *stack) { inS3(s, s.sameName(s.accepted)); s.rewrite() }},
+		// A person may have finished a machine without a write to the state.
+		"no lock ID, and a saved machine": {asks, "a=1", "somebody may have finished", func(s *stack) {
+			s.started("aws_vm.a", "1").Provisioning = true
+			s.save("aws_vm.a", "1", "")
+			s.recordVersion()
+			s.configure = func(r *Recovery) { r.Waits.KeepAsking = true }
+		}},
+	}.check(t)
+	withStack(t, "no lock ID, and a read that fails once", func(s *stack) {
+		inS3(s, s.sameName(s.accepted))
+		s.kill()
+		faults := map[string]error{step.StatePull: errors.New("unavailable")}
+		s.fault = func(request string) error { defer delete(faults, request); return faults[request] }
+		s.want(retries, "a=old", "")
+		s.want(goesOn, "a=old tainted", "")
+	})
+	withStack(t, "no lock ID, and a refresh", func(s *stack) {
+		inS3(s, s.sameName(s.accepted))
+		s.kill()
+		s.call(naming.Refresh, func(r *Recovery) error {
+			s.must(r.Recover(s.t.Context(), false, r.Runtime.Run))
+			defer r.KeepTrust(s.t.Context())()
+			s.rewrite()
+			return nil
+		})
+		s.want(goesOn, "a=old tainted", "")
+	})
+}
+
+func TestFailedObjectIsNotFinishedByHandUnlessItMayHaveFailedLater(t *testing.T) {
+	for kind, mayFailLater := range map[string]bool{
+		"aws_db_instance": false, "kubernetes_job_v1": false, "kubernetes_pod": false,
+		"aws_ecs_service": true, "kubernetes_deployment_v1": true, "kubernetes_persistent_volume_claim": true,
+	} {
+		same := attributes{"id": "old"}
+		a := &attempt{stored: same}
+		a.finding = finding{address: kind + ".a", entry: journal.Entry{DeletesFirst: true}, known: mayExist, occupied: true, trust: doubted}
+		if got := a.mayBeFinishedByHand(same, provider.Status{Phase: provider.Failed}); got != mayFailLater {
+			t.Errorf("a failed %s may be finished by hand: %t", kind, got)
+		}
+		if !a.mayBeFinishedByHand(same, provider.Status{Phase: provider.Ready}) {
+			t.Errorf("a ready %s cannot be finished by hand", kind)
+		}
+	}
 }
 
 func TestFailedRecoveryLeavesTheObjectOfThatNameInTheState(t *testing.T) {

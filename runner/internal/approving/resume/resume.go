@@ -12,7 +12,6 @@
 package resume
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -20,7 +19,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
@@ -174,12 +172,7 @@ const pullTime = 2 * time.Minute
 func (t *Tracker) stateVersion(ctx context.Context) (string, error) {
 	ctx, cancel := timeout.Share(ctx, t.Steps.Stop, pullTime, timeout.RequestShare)
 	defer cancel()
-	header, err := t.Backend.Peek(ctx)
-	if errors.Is(err, errors.ErrUnsupported) {
-		var state []byte
-		state, _, err = t.Steps.Runtime.PullState(ctx)
-		header = tfstate.ReadHeader(bytes.NewReader(state))
-	}
+	header, err := backend.Header(ctx, t.Backend, t.Steps.Runtime.PullState)
 	if header.Serial == 0 { // a runtime may make up a lineage for a state that does not exist
 		header.Lineage = ""
 	}

@@ -42,8 +42,9 @@ func TestJournalLeadsToARescuedState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startStep(t)
 		s.recording.Saver.Destinations = []rescue.Destination{{Prefix: "/rescue"}}
+		s.recording.note(func() { s.recording.run.Trusted.Serial = 1 })
 		s.end(step.Outcome{}, Ending{State: result.State{Saved: result.SavedRescueDir, Where: "/rescue/state"}})
-		if run, _ := s.stored(t); run.Rescue != "/rescue/state" {
+		if run, _ := s.stored(t); run.Rescue != "/rescue/state" || run.Trusted.Serial != 0 {
 			t.Errorf("the journal has %+v", run)
 		}
 	})

@@ -1,7 +1,6 @@
 package recorder
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -47,6 +46,8 @@ const (
 	// write.
 	pulseTime = time.Second
 	pulseSpan = time.Minute
+	// settleTime is how long after a change its checkpoint has usually reached the backend.
+	settleTime = 2 * time.Second
 )
 
 // recording keeps the journal up to date while a step runs, and never delays the step.
@@ -74,6 +75,7 @@ type recording struct {
 	begun       chan struct{} // has a value if a create has started since the last write
 	accepted    chan struct{} // has a value if a receipt has come since the last write
 	ended       chan struct{} // has a value if a create that gets no receipt has ended since the last write
+	provisions  chan struct{} // has a value if the state may be saved soon, while a provisioner runs
 }
 
 func newRecording(r *Recorder) *recording {
@@ -90,6 +92,7 @@ func newRecording(r *Recorder) *recording {
 		begun:         make(chan struct{}, 1),
 		accepted:      make(chan struct{}, 1),
 		ended:         make(chan struct{}, 1),
+		provisions:    make(chan struct{}, 1),
 	}
 }
 
@@ -120,7 +123,8 @@ func (r *Recorder) Record(ctx context.Context, c *step.Command) (end func(step.O
 
 func (r *recording) start(ctx context.Context, c *step.Command) (end func(step.Outcome, Ending)) {
 	if c.Name == step.Apply {
-		r.run.Lineage = r.lineage(ctx)
+		r.run.Trusted = r.stateVersion(ctx)
+		r.run.Lineage = r.run.Trusted.Lineage
 		r.run.Inputs = r.Root.Digest(r.run.ID)
 		r.run.Files = r.Root.FilesDigest(r.run.ID)
 		r.readTriggers(ctx, c)
@@ -142,6 +146,7 @@ func (r *recording) start(ctx context.Context, c *step.Command) (end func(step.O
 	collected := r.collectReceipts(ctx, c)
 	var writing sync.WaitGroup
 	writing.Go(func() { r.keepWriting(running, requests) })
+	writing.Go(func() { r.followCheckpoints(running) })
 	return func(o step.Outcome, ending Ending) {
 		collected()
 		// Give open requests time to end: a cancelled one could still arrive after the final write.
@@ -155,16 +160,31 @@ func (r *recording) start(ctx context.Context, c *step.Command) (end func(step.O
 	}
 }
 
-// lineage returns the lineage of the state, or "" if it has none yet or cannot be read.
-func (r *Recorder) lineage(ctx context.Context) string {
+// stateVersion returns the version of the stored state, or zero if there is none yet or it cannot be read.
+func (r *Recorder) stateVersion(ctx context.Context) journal.StateVersion {
 	ctx, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
 	defer cancel()
-	header, err := r.Backend.Peek(ctx)
-	if errors.Is(err, errors.ErrUnsupported) {
-		state, _, _ := r.Steps.Runtime.PullState(ctx)
-		header = tfstate.ReadHeader(bytes.NewReader(state))
+	header, _ := backend.Header(ctx, r.Backend, r.Steps.Runtime.PullState)
+	return journal.StateVersion(header)
+}
+
+// followCheckpoints keeps [journal.Run.Trusted] current while a provisioner runs, until the context ends. A checkpoint
+// can save that resource as complete, and a recovery has to tell that save from an apply by hand. The reads have a
+// goroutine of their own, so that a slow backend cannot delay the journal.
+func (r *recording) followCheckpoints(running context.Context) {
+	var settled <-chan time.Time
+	for {
+		select {
+		case <-running.Done():
+			return
+		case <-r.provisions:
+			settled = time.After(settleTime)
+		case <-settled: // not [Recorder.stateVersion], which may start a second runtime
+			if header, err := r.Backend.Peek(running); err == nil {
+				r.note(func() { r.run.Trusted = journal.StateVersion(header) })
+			}
+		}
 	}
-	return header.Lineage
 }
 
 func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Output) {
@@ -274,6 +294,9 @@ func (r *recording) keepWriting(running, requests context.Context) {
 			stored = journal.Run{}
 		}
 		run, calls := r.takeChanges()
+		if run.Busy && slices.ContainsFunc(run.Entries, func(e journal.Entry) bool { return e.Provisioning }) {
+			signal(r.provisions)
+		}
 		if !run.Busy || !reflect.DeepEqual(run, stored) {
 			pulse = nil
 			if slices.ContainsFunc(run.Entries, needsPulse) {
@@ -380,12 +403,14 @@ func (r *recording) finish(ctx context.Context, o step.Outcome, ending Ending) {
 		run.Made = nil
 		run.Receipts = nil
 	}
+	if saved != result.SavedLost && !o.Overtaken() && r.Saver.CanLoad(ending.State.Where) {
+		run.Rescue = ending.State.Where
+		// The next run pushes that state, in which a new object may have the ID of the one that it has replaced.
+		run.Trusted = journal.StateVersion{}
+	}
 	if ending.ReleasedLock {
 		header, _ := r.Backend.Peek(ctx) // if this fails, the next run just asks more questions
 		run.Trusted = journal.StateVersion(header)
-	}
-	if saved != result.SavedLost && !o.Overtaken() && r.Saver.CanLoad(ending.State.Where) {
-		run.Rescue = ending.State.Where
 	}
 	if o.Overtaken() { // another run has written the state, so the copy is outdated, or is now that run's copy
 		run.Copy = journal.Copy{}
