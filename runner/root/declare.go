@@ -12,11 +12,12 @@ import (
 
 // declarations is what one file declares.
 type declarations struct {
-	backend   *Backend
-	settings  hcl.Body // the body of the backend block
-	cloud     *Location
-	variables map[string]Variable
-	providers []string
+	backend       *Backend
+	settings      hcl.Body // the body of the backend block
+	cloud         *Location
+	variables     map[string]Variable
+	setsEphemeral []string // the variables whose block has that argument, whatever its value
+	providers     []string
 }
 
 var (
@@ -87,7 +88,10 @@ func (d *declarations) addVariable(block *hcl.Block, src []byte) hcl.Diagnostics
 	v := d.variables[block.Labels[0]]
 	for _, a := range content.Attributes {
 		v.Sensitive = v.Sensitive || marksSecret(a)
-		v.Ephemeral = v.Ephemeral || a.Name == "ephemeral" && marksSecret(a)
+	}
+	if a := content.Attributes["ephemeral"]; a != nil {
+		v.Ephemeral = marksSecret(a)
+		d.setsEphemeral = append(d.setsEphemeral, block.Labels[0])
 	}
 	sensitive := content.Attributes["sensitive"]
 	if sensitive != nil && plainlyFalse(sensitive.Expr) {

@@ -55,7 +55,7 @@ type Location struct {
 type Variable struct {
 	// Sensitive is true if the declaration has sensitive or ephemeral, unless that is clearly false.
 	Sensitive bool
-	// Ephemeral is true if it has ephemeral, in the same sense.
+	// Ephemeral is true if it has ephemeral, in the same sense. An override file can set it either way.
 	Ephemeral bool
 	// NotSensitive is true if it says sensitive = false. Sensitive takes precedence.
 	NotSensitive bool
@@ -113,7 +113,7 @@ func (m *Module) add(d declarations) {
 	if m.Cloud == nil {
 		m.Cloud = d.cloud
 	}
-	m.addVariables(d.variables)
+	m.addVariables(d)
 	m.Providers = append(m.Providers, d.providers...)
 }
 
@@ -126,15 +126,18 @@ func (m *Module) override(d declarations) {
 	if d.cloud != nil {
 		m.Backend, m.Cloud = nil, d.cloud
 	}
-	m.addVariables(d.variables)
+	m.addVariables(d)
 	m.Providers = append(m.Providers, d.providers...)
 }
 
 // addVariables merges declarations of the same variable. It stays sensitive if any declaration says
-// so.
-func (m *Module) addVariables(variables map[string]Variable) {
-	for name, v := range variables {
+// so. For ephemeral, the last declaration with that argument decides, as in the runtimes.
+func (m *Module) addVariables(d declarations) {
+	for name, v := range d.variables {
 		known := m.Variables[name]
+		if !slices.Contains(d.setsEphemeral, name) {
+			v.Ephemeral = known.Ephemeral
+		}
 		v.Sensitive = v.Sensitive || known.Sensitive
 		v.NotSensitive = v.NotSensitive || known.NotSensitive
 		v.Default = slices.Concat(known.Default, v.Default) // either may be the one in effect, and neither may be shown

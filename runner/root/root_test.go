@@ -230,6 +230,10 @@ func TestScanVariables(t *testing.T) {
 			"a.tf":          "variable \"a\" {\n type = string\n sensitive = true\n}\nvariable \"b\" {\n type = string\n}",
 			"a_override.tf": "variable \"a\" {\n default = 1\n}\nvariable \"b\" {\n sensitive = true\n type = number\n}"},
 			map[string]Variable{"a": {Sensitive: true, Type: "string", Default: []string{"1"}}, "b": {Sensitive: true, Type: "number"}}},
+		{"the last ephemeral wins", map[string]string{
+			"a.tf":          "variable \"kept\" { ephemeral = true }\nvariable \"off\" { ephemeral = true }\nvariable \"on\" {}",
+			"a_override.tf": "variable \"kept\" { type = string }\nvariable \"off\" { ephemeral = false }\nvariable \"on\" { ephemeral = true }"},
+			map[string]Variable{"kept": {Sensitive: true, Ephemeral: true, Type: "string"}, "off": {Sensitive: true}, "on": {Sensitive: true, Ephemeral: true}}},
 		{"declared twice", map[string]string{"a.tf": "variable \"a\" {\n sensitive = true\n}\nvariable \"a\" {}"},
 			map[string]Variable{"a": {Sensitive: true}}},
 	}

@@ -61,7 +61,7 @@ func (r *Root) MarkOutputs() error {
 func (r *Root) Ephemeral() (names []string, err error) {
 	called := &root.Module{}
 	if dir := r.called(); dir != "" {
-		if called, err = root.Scan(dir); err != nil {
+		if called, err = r.scanModule(dir); err != nil {
 			return nil, failure.Module(err)
 		}
 	}

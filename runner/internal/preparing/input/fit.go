@@ -90,7 +90,7 @@ func (r *Root) checkRootOnly(state tfstate.Managed, source string, called root.O
 	entries, err := os.ReadDir(source)
 	var module *root.Module
 	if err == nil {
-		module, err = root.Scan(source)
+		module, err = r.scanModule(source)
 	}
 	if workdir.Absent(err) { // the source has a form of its own, such as an archive
 		return nil

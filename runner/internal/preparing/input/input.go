@@ -37,13 +37,14 @@ type Root struct {
 	Module  *root.Module // what the root declares
 	Private []string     // files with the user's secrets that were written for the runtime
 
-	dir     *workdir.Dir
-	console *console.Console
-	stop    *runtime.Stop
-	tree    root.Tree        // nil until init has run
-	backend string           // the backend's type; empty until it is known
-	values  root.Inputs      // the variables' values; cleared by [Root.InspectModules]
-	runtime *runtime.Runtime // nil until it is needed
+	dir            *workdir.Dir
+	console        *console.Console
+	stop           *runtime.Stop
+	tree           root.Tree        // nil until init has run
+	skipsTofuFiles bool             // a called module has .tofu files, and the runtime is Terraform
+	backend        string           // the backend's type; empty until it is known
+	values         root.Inputs      // the variables' values; cleared by [Root.InspectModules]
+	runtime        *runtime.Runtime // nil until it is needed
 
 	maskedByName []string   // the variables that are masked only for their name; set by [Root.InspectModules]
 	namedInHome  reach.Home // the paths below ~ that the modules name; set by [Root.InspectModules]

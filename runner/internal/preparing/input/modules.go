@@ -54,9 +54,11 @@ func (r *Root) InspectModules(ctx context.Context) error {
 		if path == "" {
 			continue
 		}
-		if _, err := r.ignoresTofuFiles(ctx, "module "+path, tree[path]); err != nil {
+		ignores, err := r.ignoresTofuFiles(ctx, "module "+path, tree[path])
+		if err != nil {
 			return err
 		}
+		r.skipsTofuFiles = r.skipsTofuFiles || ignores
 	}
 	secrets, err := tree.Secrets(&r.values)
 	if err != nil {
@@ -67,6 +69,14 @@ func (r *Root) InspectModules(ctx context.Context) error {
 	r.warnOfNamedPaths()
 	r.values = root.Inputs{}
 	return nil
+}
+
+// scanModule reads a called module as this runtime does. Call it after [Root.InspectModules].
+func (r *Root) scanModule(dir string) (*root.Module, error) {
+	if r.skipsTofuFiles {
+		return root.ScanTerraform(dir)
+	}
+	return root.Scan(dir)
 }
 
 // ignoresTofuFiles reports whether the module in dir has files that this runtime does not read. It

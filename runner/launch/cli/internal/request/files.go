@@ -92,13 +92,15 @@ func mayHaveOwnBackend(module *root.Module, dir string) bool {
 }
 
 // transientIn returns an uploaded file that must not be stored in the record of the apply, or "" if there is none. That
-// is the file of --cli-config, or a variable file that sets an ephemeral variable.
+// is the file of --cli-config, or a variable file that sets an ephemeral variable. Only the image decides
+// which runtime reads the module, so a variable counts if either would call it ephemeral.
 func (o *Options) transientIn(uploaded []string, module *root.Module) string {
 	given := func(path, flag string) bool {
 		a, errA := os.Stat(path)
 		b, errB := os.Stat(flag)
 		return errA == nil && errB == nil && os.SameFile(a, b)
 	}
+	terraform, unread := root.ScanTerraform(o.dir)
 	for _, path := range uploaded {
 		if given(path, o.cliConfig) {
 			return path
@@ -109,7 +111,7 @@ func (o *Options) transientIn(uploaded []string, module *root.Module) string {
 		}
 		variables, _ := splitFile(path) // Terraform reports an invalid file, if it reads that file at all
 		for name := range variables {
-			if module.Variables[name].Ephemeral {
+			if unread != nil || module.Variables[name].Ephemeral || terraform.Variables[name].Ephemeral {
 				return path
 			}
 		}

@@ -5,7 +5,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/root"
 )
 
 func TestFolderMayHaveOwnBackend(t *testing.T) {
@@ -21,6 +23,20 @@ func TestFolderMayHaveOwnBackend(t *testing.T) {
 		}
 		if in, err := (Env{}).inputs(&o); err != nil || in.OwnBackend != want {
 			t.Errorf("%q: got %v, %v", block, in.OwnBackend, err)
+		}
+	}
+}
+
+func TestVariableFileIsTransientIfEitherRuntimeCallsItsVariableEphemeral(t *testing.T) {
+	const plain, ephemeral = `variable "token" {}`, `variable "token" { ephemeral = true }`
+	for _, files := range [][2]string{{ephemeral, plain}, {plain, ephemeral}, {plain, plain}} {
+		o := Options{dir: filetest.Tree(t, map[string]string{"variables.tf": files[0], "variables.tofu": files[1], "a.auto.tfvars": `token = "x"`})}
+		module, err := root.Scan(o.dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := o.transientIn([]string{filepath.Join(o.dir, "a.auto.tfvars")}, module); (got != "") != (files[0] != files[1]) {
+			t.Errorf("%q: got %q", files, got)
 		}
 	}
 }
