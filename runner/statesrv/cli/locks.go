@@ -98,14 +98,23 @@ func (a *App) forceUnlock(ctx context.Context, args []string) error {
 	}
 	defer s.Close()
 	if *anyLock && !*yes {
-		if err := a.confirm(ctx, s); err != nil {
+		shown, err := a.confirm(ctx, s)
+		if err != nil {
 			return err
 		}
+		if shown == nil {
+			return a.printBroken(o, nil)
+		}
+		*id = shown.Info.ID // the answer does not cover a lock that was taken during the question
 	}
 	broken, err := s.ForceUnlock(ctx, statesrv.ForceUnlockRequest{ID: *id, Any: *anyLock, Who: a.Who})
 	if err != nil {
 		return o.refused(err)
 	}
+	return a.printBroken(o, broken)
+}
+
+func (a *App) printBroken(o *options, broken *statesrv.Lock) error {
 	return o.print(broken, func() {
 		if broken == nil {
 			fmt.Fprintln(a.Out, "was not locked")
@@ -115,20 +124,21 @@ func (a *App) forceUnlock(ctx context.Context, args []string) error {
 	})
 }
 
-// confirm asks before it breaks a lock whose ID the caller does not know.
-func (a *App) confirm(ctx context.Context, s state) error {
+// confirm asks before it breaks a lock whose ID the caller does not know. It returns the lock that may be broken, or
+// nil if there is none.
+func (a *App) confirm(ctx context.Context, s state) (*statesrv.Lock, error) {
 	st, err := s.Status(ctx)
 	if err != nil || st.Lock == nil {
-		return err
+		return nil, err
 	}
 	if !a.Terminal {
-		return cmdline.Usagef("--any without --yes needs a terminal to ask on")
+		return nil, cmdline.Usagef("--any without --yes needs a terminal to ask on")
 	}
 	fmt.Fprintf(a.Err, "State %s is locked by %s.\nIf that is still running, its writes will be refused. Type yes to break the lock: ",
 		st.Name, table.Printable(heldBy(st.Lock)))
 	answer, _ := bufio.NewReader(a.In).ReadString('\n')
 	if strings.TrimSpace(answer) != "yes" {
-		return fmt.Errorf("left alone")
+		return nil, fmt.Errorf("left alone")
 	}
-	return nil
+	return st.Lock, nil
 }
