@@ -33,3 +33,17 @@ func TestOutputsFile(t *testing.T) {
 		}
 	})
 }
+
+func TestOutputsFileAfterDrift(t *testing.T) {
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f := harness.New(t, runtime, harness.NewOpaque)
+		f.Must(t, 0, "apply")
+		harness.Overwrite(t, filepath.Join(f.Files, "first"), "live")
+		for _, row := range [][2]string{{"drift", `"one"`}, {"refresh", `"live"`}} {
+			o := f.Must(t, 0, row[0], "--outputs-file", "outputs.json")
+			if text, err := os.ReadFile(filepath.Join(f.Dir, "outputs.json")); err != nil || !strings.Contains(string(text), row[1]) {
+				t.Errorf("after %s, the file has %s, error %v\n%s", row[0], text, err, o)
+			}
+		}
+	})
+}

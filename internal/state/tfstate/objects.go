@@ -18,7 +18,8 @@ type Object struct {
 
 	// The provider's address, the schema version and the identity schema version, joined for [ChangesFormat] to
 	// compare.
-	format string
+	format      string
+	hasIdentity bool
 }
 
 // Objects returns all objects and data sources of a state, deposed objects included.
@@ -31,7 +32,8 @@ func Objects(state []byte) (all []Object, err error) {
 		for _, i := range r.instances {
 			all = append(all, Object{
 				Address: r.addressOf(i), Deposed: i.text("deposed"), Data: r.mode == "data", Attributes: i["attributes"], ProviderInstance: i.text("provider"),
-				format: r.fields.text("provider") + i.text("provider") + string(i["schema_version"]) + "/" + cmp.Or(string(i["identity_schema_version"]), "0"),
+				format:      r.fields.text("provider") + i.text("provider") + string(i["schema_version"]) + "/" + cmp.Or(string(i["identity_schema_version"]), "0"),
+				hasIdentity: cmp.Or(string(i["identity"]), "null") != "null",
 			})
 		}
 	}
@@ -39,14 +41,17 @@ func Objects(state []byte) (all []Object, err error) {
 }
 
 // ChangesFormat compares the stored state with the next one, and reports whether any object has another provider
-// address or schema version in the next state. If so, the provider or Terraform version that wrote the stored state may
-// be unable to read the next one. It returns false if either state cannot be read.
+// address or schema version in the next state, or has gained an identity. If so, the provider or Terraform version that
+// wrote the stored state may be unable to read the next one. It returns false if either state cannot be read.
 func ChangesFormat(stored, next []byte) bool {
 	old, _ := Objects(stored)
 	objects, _ := Objects(next)
-	formats := map[string]string{}
+	byKey := map[string]Object{}
 	for _, o := range old {
-		formats[o.Address+o.Deposed] = o.format
+		byKey[o.Address+o.Deposed] = o
 	}
-	return slices.ContainsFunc(objects, func(o Object) bool { return cmp.Or(formats[o.Address+o.Deposed], o.format) != o.format })
+	return slices.ContainsFunc(objects, func(o Object) bool {
+		before, isStored := byKey[o.Address+o.Deposed]
+		return isStored && (before.format != o.format || (o.hasIdentity && !before.hasIdentity))
+	})
 }

@@ -28,3 +28,16 @@ func TestOnlyAnotherProviderOrSchemaChangesTheFormat(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyANewIdentityChangesTheFormat(t *testing.T) {
+	state := func(more string) []byte {
+		return []byte(`{"version": 4, "resources": [{"mode": "managed", "type": "a", "name": "b", "instances": [{"identity_schema_version": 0` + more + `}]}]}`)
+	}
+	without, null, with := state(""), state(`, "identity": null`), state(`, "identity": {"id": "x"}`)
+	if !ChangesFormat(without, with) || !ChangesFormat(null, with) {
+		t.Error("a new identity is no change")
+	}
+	if ChangesFormat(with, with) || ChangesFormat(with, without) || ChangesFormat(without, null) {
+		t.Error("a state without a new identity has changed")
+	}
+}
