@@ -133,7 +133,10 @@ apply) exit 1 ;;`
 		r.write("src/main.tf", "locals {\n  name = "+row.value+"\n}\n")
 		r.environ = []string{"TF_WORKSPACE=" + row.selected}
 		r.options.Workspace = row.flag
-		r.scripted(row.code, replaces)
+		_, message := r.scripted(row.code, replaces)
+		if row.code == result.ExitPerson && (!strings.Contains(message, "--workspace=default") || strings.Contains(message, "--guard-deletes")) {
+			t.Errorf("the error does not name the way out: %s", message)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -24,6 +25,8 @@ type Approval struct {
 	// MissedPaths lists the paths below ~ that the root module refers to, and that the runtime cannot see because it
 	// has another HOME. If it is not empty, a plan with deletes may be blocked.
 	MissedPaths string
+	// WhyGuarded is set if the runner itself has turned GuardDeletes on. It says why, and what to do.
+	WhyGuarded string
 	// Policy is the program that each plan with changes has to pass, or empty.
 	Policy string
 
@@ -70,7 +73,7 @@ func (a Approval) blocked(s plan.Summary) *failure.Error {
 	if a.NamesDeletes {
 		hint = "these need an approval: " + strings.Join(names, ", ")
 	}
-	f.Err = fmt.Errorf("the plan deletes %d and replaces %d resources, and deletes are guarded: nothing was changed; %s", s.Delete, s.Replace, hint)
+	f.Err = fmt.Errorf("the plan deletes %d and replaces %d resources, and deletes are guarded: nothing was changed; %s", s.Delete, s.Replace, cmp.Or(a.WhyGuarded, hint))
 	return f
 }
 

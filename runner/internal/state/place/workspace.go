@@ -115,8 +115,9 @@ func (p *Place) GuardWorkspaceName(op *operation.Operation) {
 		return
 	}
 	op.Approval.GuardDeletes = true
-	p.steps.Console.Warn(fmt.Sprintf("%s selects the workspace %q, but terraform.workspace is default, so this apply stops if it would delete or replace a resource: "+
-		"use a variable in place of terraform.workspace, or give --workspace=default if that name is right", p.selection.by, p.selection.workspace))
+	op.Approval.WhyGuarded = fmt.Sprintf("%s selects the workspace %q, but terraform.workspace is default, so this apply stops if it would delete or replace a resource: "+
+		"use a variable in place of terraform.workspace, or give --workspace=default if that name is right", p.selection.by, p.selection.workspace)
+	p.steps.Console.Warn(op.Approval.WhyGuarded)
 }
 
 // noSuchWorkspace is how init fails for a workspace that does not exist, unless the backend has only one.
