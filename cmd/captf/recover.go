@@ -171,6 +171,8 @@ func viewJournal(j journal.Journal) []entryView {
 	return views
 }
 
+const notBegun = "not seen to begin"
+
 func nextFor(run journal.Run, e journal.Entry) string {
 	switch {
 	case e.Triggered && e.Status == journal.Planned:
@@ -189,7 +191,7 @@ func nextFor(run journal.Run, e journal.Entry) string {
 	case !e.Begun() && run.InDoubt(e):
 		return "less likely, but it may have begun unseen: look for it too"
 	case e.Status == journal.Planned:
-		return "not seen to begin"
+		return notBegun
 	case e.Status != journal.Created && e.Provisioning:
 		return "its provisioner was interrupted, or its action has failed: --import has it replaced; if the state has it, taint it, or --dismiss to keep it"
 	case e.Status != journal.Created:
@@ -201,6 +203,11 @@ func nextFor(run journal.Run, e journal.Entry) string {
 }
 
 func (a *app) journalTable(out *output, views []entryView, where string) error {
+	// A kill early in a large apply leaves many creates that need nothing, and their rows would hide the others.
+	begun := slices.DeleteFunc(slices.Clone(views), func(v entryView) bool { return v.Next == notBegun })
+	if n := len(views) - len(begun); n > 1 {
+		views = append(begun, entryView{Status: string(journal.Planned), Next: fmt.Sprintf("%d resources were %s; -o json lists them", n, notBegun)})
+	}
 	var rows [][]string
 	for _, v := range views {
 		age := "-"

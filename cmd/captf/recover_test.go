@@ -89,3 +89,18 @@ func TestRecoverWithoutAHistoryRefersToTheLog(t *testing.T) {
 		}
 	}
 }
+
+func TestTableCountsTheCreatesThatWereNotSeenToBegin(t *testing.T) {
+	entries := []journal.Entry{{Address: "vm.begun", Status: journal.Started}}
+	for _, at := range []string{"vm.first", "vm.second"} {
+		entries = append(entries, journal.Entry{Address: at, Status: journal.Planned})
+		stored := journal.Encode(journal.Journal{Runs: []journal.Run{{ID: "1", Entries: entries}}})
+		file := filepath.Join(filetest.Tree(t, map[string]string{"default.journal": string(stored)}), "default.journal")
+		table, err := recoverIn(t, file)
+		all, errJSON := recoverIn(t, file, "-o", "json")
+		isCounted := strings.Contains(table, "2 resources were not seen to begin") && !strings.Contains(table, "vm.first")
+		if errors.Join(err, errJSON) != nil || isCounted != (at == "vm.second") || !strings.Contains(table, "vm.begun") || !strings.Contains(all, at) {
+			t.Errorf("%v, %v\n%s%s", err, errJSON, table, all)
+		}
+	}
+}

@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/s3test"
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -55,6 +58,17 @@ func (b *bucket) restsWith(t *testing.T, at string, receipts int) bool {
 	return harness.RestsAt(j, at) && len(j.Runs[0].Receipts) == receipts
 }
 
+// currentJob returns the UID of the Job, if it exists. It also ends the Job's deletion, as a garbage collector would.
+func (s *site) currentJob(t *testing.T) types.UID {
+	meta := s.metaOf(t, job, "one")
+	if meta.DeletionTimestamp != nil {
+		_, err := s.kube.Server.Clientset().BatchV1().Jobs(meta.Namespace).
+			Patch(t.Context(), meta.Name, types.MergePatchType, []byte(`{"metadata": {"finalizers": null}}`), metav1.PatchOptions{})
+		must(t, err)
+	}
+	return meta.UID
+}
+
 // The runs have no checkpoints, so the state keeps the old Job, as it does between the rare saves with DynamoDB.
 func TestKilledReplacementOfAJobWithItsStateInS3(t *testing.T) {
 	t.Parallel()
@@ -85,7 +99,7 @@ func TestKilledReplacementOfAJobWithItsStateInS3(t *testing.T) {
 						return l.Finish(t)
 					case <-time.After(100 * time.Millisecond):
 					}
-					if uid := s.metaOf(t, job, "one").UID; uid != "" && uid != last {
+					if uid := s.currentJob(t); uid != "" && uid != last {
 						last = uid
 						s.setStatus(t, job, "one", jobComplete)
 					}
@@ -99,7 +113,7 @@ func TestKilledReplacementOfAJobWithItsStateInS3(t *testing.T) {
 			s.Write(t, "terraform.tfvars.json", `{"image": "second"}`)
 			l := s.Start(t, "apply", map[int][]string{0: {"--receipts=false"}}[tt.receipts]...)
 			l.AwaitLong(t, "the new Job runs", func() bool {
-				uid := s.metaOf(t, job, "one").UID
+				uid := s.currentJob(t)
 				return uid != "" && uid != old && b.restsWith(t, job.address(), tt.receipts)
 			})
 			l.KillPod(t)

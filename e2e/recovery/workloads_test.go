@@ -4,7 +4,10 @@ package recovery
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -15,6 +18,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/yaml"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -104,16 +108,15 @@ variable "image" { default = "first" }`+root)
 func (s *site) allowStatus(t *testing.T) {
 	t.Helper()
 	api := s.kube.Server.Clientset().RbacV1()
-	meta := metav1.ObjectMeta{Name: s.kube.Object.Namespace}
-	rule := rbacv1.PolicyRule{APIGroups: []string{"apiextensions.k8s.io"}, Resources: []string{"customresourcedefinitions"}, Verbs: []string{"list"}}
-	if _, err := api.ClusterRoles().Create(t.Context(), &rbacv1.ClusterRole{ObjectMeta: meta, Rules: []rbacv1.PolicyRule{rule}}, metav1.CreateOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	binding := &rbacv1.ClusterRoleBinding{
-		ObjectMeta: meta,
-		RoleRef:    rbacv1.RoleRef{Kind: "ClusterRole", Name: meta.Name},
-		Subjects:   []rbacv1.Subject{{Kind: "Group", Name: "system:serviceaccounts:" + meta.Name}},
-	}
+	name := s.kube.Object.Namespace
+	shipped, err := os.ReadFile(filepath.Join(tools.Root(t), "deploy", "list-crds.yaml"))
+	must(t, err)
+	role, binding := &rbacv1.ClusterRole{}, &rbacv1.ClusterRoleBinding{}
+	decoder := yaml.NewYAMLOrJSONDecoder(strings.NewReader(strings.ReplaceAll(string(shipped), "captf-list-crds", name)), 4096)
+	must(t, errors.Join(decoder.Decode(role), decoder.Decode(binding)))
+	binding.Subjects = []rbacv1.Subject{{Kind: "Group", Name: "system:serviceaccounts:" + name}}
+	_, err = api.ClusterRoles().Create(t.Context(), role, metav1.CreateOptions{})
+	must(t, err)
 	if _, err := api.ClusterRoleBindings().Create(t.Context(), binding, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}

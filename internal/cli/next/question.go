@@ -137,6 +137,9 @@ func (f Facts) ask(w Words, questions []question.Question, addresses []string) (
 	for _, text := range advice.Times(*cmp.Or(f.Journal, &journal.Journal{}), addresses...) {
 		parts = append(parts, advise(text, ""))
 	}
+	if f.stop().ListFailed {
+		parts = append(parts, advise(advice.ListRights, ""))
+	}
 	isListed := func(q question.Question) bool { return q.Listed && len(q.Candidates) == 1 && q.Name == q.Address }
 	var listed []cause.Object
 	for _, q := range questions {
@@ -162,8 +165,7 @@ func (f Facts) ask(w Words, questions []question.Question, addresses []string) (
 	for _, q := range asked {
 		parts = append(parts, f.answers(w, q)...)
 	}
-	mayImport := func(q question.Question) bool { return q.Kind != cause.HalfMade && !q.NoImport }
-	if f.approved(f.repeated()) != "" && f.whyNewPlan() == "" && slices.ContainsFunc(questions, mayImport) {
+	if f.approved(f.repeated()) != "" && f.whyNewPlan() == "" && slices.ContainsFunc(questions, question.Question.OffersImport) {
 		parts = append(parts, say(importMayNeedApproval))
 	}
 	more -= len(asked)

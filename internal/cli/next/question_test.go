@@ -60,3 +60,19 @@ func TestQuestionsBeyondTheCauseAreCounted(t *testing.T) {
 	}
 	wantStep(t, f, "the other", "has been answered")
 }
+
+func TestFailedListNamesTheRights(t *testing.T) {
+	f := listing(2)
+	wantStep(t, f, "list-crds.yaml", "--import")
+	f.Retry.Cause.ListFailed = true
+	wantStep(t, f, "recover with", "list-crds.yaml")
+}
+
+func TestAddressThatTheRootLacksIsNotAnsweredByAnImport(t *testing.T) {
+	for _, importID := range []string{"", "given since"} {
+		f := evicted()
+		f.refuse(cause.Object{Kind: cause.Question, Address: "a.b", Undeclared: true})
+		f.note(journal.Entry{Address: "a.b", Status: journal.Created, ImportID: importID})
+		wantStep(t, f, "--import", "lacks this address", "operation recover", "--dismiss a.b")
+	}
+}

@@ -23,6 +23,8 @@ type Stop struct {
 	NeedsPlan bool `json:"needsPlan,omitempty"`
 	// ByName is true if a run with --adopt-by-name would settle the questions about all of the objects.
 	ByName bool `json:"byName,omitempty"`
+	// ListFailed is true if the provider could not list Kubernetes objects, so that more rights may end the questions.
+	ListFailed bool `json:"listFailed,omitempty"`
 }
 
 // Kind is what is wrong with an object. A reader ignores a [Stop] with a kind that it does not know.
@@ -69,6 +71,8 @@ type Object struct {
 	Answered string `json:"answered,omitempty"`
 	// NoImport is true if the provider has said that it cannot import the type.
 	NoImport bool `json:"noImport,omitempty"`
+	// Undeclared is true if the run's root module lacks the address, so that nothing can be imported there.
+	Undeclared bool `json:"undeclared,omitempty"`
 	// Tainted is true if a [HalfMade] object is tainted, so that a person can keep it with untaint.
 	Tainted bool    `json:"tainted,omitempty"`
 	Release Release `json:"release,omitzero"`

@@ -87,7 +87,7 @@ func isAnswered(entries []entry, asked cause.Object) bool {
 		case cause.LostSecret:
 			return e.WithoutSecret
 		}
-		return e.ImportID != "" && cause.Mark(e.ImportID) != asked.Answered
+		return !asked.Undeclared && e.ImportID != "" && cause.Mark(e.ImportID) != asked.Answered
 	})
 }
 
@@ -189,7 +189,7 @@ func (f Facts) aboutCreates() (questions []Question) {
 				"; if there is one that the state lacks, delete it; then dismiss the question"
 		} else {
 			asked.Text = words(q, f.why(at))
-			asked.TakesImport = q.Kind != cause.HalfMade && !q.NoImport
+			asked.TakesImport = q.OffersImport()
 		}
 		// The run's result has only the first few candidates, and none with a masked secret.
 		if len(q.Candidates) > 0 && q.Kind == cause.Question {

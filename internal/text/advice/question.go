@@ -18,6 +18,13 @@ type Question struct {
 	DismissalNeedsPlan bool
 }
 
+// ListRights comes before the questions of a run with [cause.Stop.ListFailed].
+const ListRights = "the provider needs the rights to list these kinds and customresourcedefinitions (see deploy/list-crds.yaml); " +
+	"with them, the same command may finish"
+
+// Undeclared is the reason for a question with [cause.Object.Undeclared].
+const Undeclared = "the root module lacks this address: first run the operation recover with the killed run's root module and variables"
+
 // Answer is one way to settle a question.
 type Answer struct {
 	Text string
@@ -35,6 +42,9 @@ type Answer struct {
 func (q Question) Statement(why string) string {
 	if q.Kind == cause.LostSecret {
 		why = cmp.Or(why, "an import cannot read its "+q.Attribute)
+	}
+	if q.Undeclared {
+		why = Undeclared
 	}
 	why = Aside(cmp.Or(why, q.Doubt))
 	switch {
@@ -54,6 +64,11 @@ func (q Question) Statement(why string) string {
 // would be two objects: creating a grant or a label again does no harm, but deleting it would.
 const dismissingCreates = "Dismissing creates it again. If that would make a second object, delete the first"
 
+// OffersImport reports whether an import is among the [Question.Answers].
+func (q Question) OffersImport() bool {
+	return q.Kind != cause.HalfMade && !q.NoImport && !q.Undeclared
+}
+
 // Answers returns all ways to settle the question.
 func (q Question) Answers() []Answer {
 	switch {
@@ -61,6 +76,8 @@ func (q Question) Answers() []Answer {
 		only := q.dismissal("dismiss it")
 		only.Alone = only.Text + ". " + dismissingCreates
 		return []Answer{only}
+	case q.Undeclared:
+		return []Answer{q.dismissal("or, if no such object exists, dismiss it")}
 	case q.Kind == cause.HalfMade && q.Tainted:
 		return []Answer{{Text: "once it works, keep it"}, q.dismissal("to have an apply make a new one instead, dismiss it")}
 	case q.Kind == cause.HalfMade:

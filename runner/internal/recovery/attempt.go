@@ -21,6 +21,7 @@ type attempt struct {
 	refusal      string // why the last offer was not imported
 	importFailed bool   // the runtime has failed to import the present offer
 	wasMissing   bool   // the runtime has said that the offer's object does not exist
+	undeclared   bool   // the root module lacks the address
 
 	made       map[string]string // the IDs of what the killed run has created, by address
 	parents    []string          // the resources that this resource depends on

@@ -22,7 +22,7 @@ func TestImportOfAFinishedCreate(t *testing.T) {
 		"by another root's arguments": {asks, "", "", func(s *stack) {
 			s.created(policy, policyID, "role", "node", "policy_arn", "read").ID, s.killed.Inputs = "1", "other"
 		}},
-		"no longer in the root": {asks, "", "no longer declares", func(s *stack) {
+		"no longer in the root": {asks, "", "lacks this address", func(s *stack) {
 			s.started("aws_vm.b", "2")
 			s.killed.Entries = []journal.Entry{{Address: "aws_vm.a", Status: journal.Created, ID: "1"}}
 		}},

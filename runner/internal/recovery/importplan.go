@@ -35,6 +35,19 @@ func (p importPlan) missing(at string) bool {
 	return p.notFound[at] || slices.ContainsFunc(p.errors, func(d runtime.Diagnostic) bool { return saysNonExistent(d, at) })
 }
 
+// lacks reports whether the plan shows that the root module has no instance at this address, as with count = 0. A plan
+// with errors may leave out any resource, so there only an error about the address counts.
+func (p importPlan) lacks(at string) bool {
+	if len(p.errors) == 0 {
+		change, planned := p.changes[at]
+		return p.changes != nil && (!planned || change.Actions.Delete())
+	}
+	return slices.ContainsFunc(p.errors, func(d runtime.Diagnostic) bool {
+		isAboutTarget := d.Summary == "Configuration for import target does not exist" || d.Summary == "Cannot import to non-existent resource address"
+		return isAboutTarget && strings.Contains(d.Detail, " "+at+" ")
+	})
+}
+
 func saysNonExistent(d runtime.Diagnostic, at string) bool {
 	return d.Summary == "Cannot import non-existent remote object" && strings.Contains(d.Detail, strconv.Quote(at))
 }
@@ -115,6 +128,11 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 	p.errors = out.Output.Errors
 	p.moves = slices.ContainsFunc(out.Output.Planned, runtime.Change.Moves)
 	p.changes, err = r.readChanges(ctx, offers)
+	for _, a := range r.worklist.attempts {
+		if a.open() { // the changes of other attempts were not read
+			a.undeclared = p.lacks(a.address)
+		}
+	}
 	p.notFound = p.saidMissing(offers)
 	if text := p.refusal(offers, out.Output); out.Exit.Code == 1 && text != "" {
 		r.refusals = append(r.refusals, text)

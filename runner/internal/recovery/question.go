@@ -43,24 +43,33 @@ func (r *Recovery) blocked(j journal.Journal, stuck []finding) error {
 	for _, text := range advice.Times(j, named...) {
 		r.Steps.Console.Print(text)
 	}
+	if r.lacksListRights(stuck) {
+		f.Cause.ListFailed = true
+		r.Steps.Console.Print(advice.ListRights)
+	}
 	listed, others := r.askAsList(stuck)
 	f.Cause.Objects = listed
+	alike := map[string][]finding{}
+	for _, s := range others {
+		alike[r.choiceOf(s)] = append(alike[r.choiceOf(s)], s)
+	}
 	for _, s := range others {
 		if !s.takesAnswer() {
 			r.Steps.Console.Print(s.String() + ": " + r.whyStuck(s))
 			continue
 		}
 		q := r.questionAbout(s)
-		if s.is(asked) || q.NoImport {
-			r.ask([]finding{s}, answerLines(q, r.Command))
-		} else {
+		if group := alike[r.choiceOf(s)]; !s.is(asked) && q.OffersImport() {
 			unknown = append(unknown, s)
+		} else if group != nil {
+			r.ask(group)
+			delete(alike, r.choiceOf(s))
 		}
 		q.Candidates = q.Candidates[:min(len(q.Candidates), maxCandidates)]
 		f.Cause.Objects = append(f.Cause.Objects, q.Object)
 	}
 	if len(unknown) > 0 {
-		r.ask(unknown, r.commonAnswers(unknown))
+		r.ask(unknown)
 	}
 	if r.AdvisesByName && !slices.ContainsFunc(stuck, r.outlastsAdoption) {
 		f.Cause.ByName = true
@@ -109,12 +118,35 @@ func (r *Recovery) askAsList(stuck []finding) (listed []cause.Object, others []f
 	return listed, others
 }
 
-// ask prints why each object stops the run, and then the answers.
-func (r *Recovery) ask(about []finding, answers []string) {
-	for _, f := range about {
-		r.Steps.Console.Print(f.String() + ": " + r.whyStuck(f))
+// lacksListRights reports whether the right to list Kubernetes objects may end one of the questions.
+func (r *Recovery) lacksListRights(stuck []finding) bool {
+	return r.worklist.listFailed && slices.ContainsFunc(stuck, func(f finding) bool {
+		return provider.IsTypedKubernetes(address.Type(f.address)) && f.fate() == result.FateUnknown
+	})
+}
+
+// choiceOf returns a key that findings share only if they have the same answers, with the same several candidates.
+func (r *Recovery) choiceOf(f finding) string {
+	if len(f.outcome.candidates) < 2 || r.isUndeclared(f) {
+		return f.run + f.address
 	}
-	for _, line := range answers {
+	return fmt.Sprint(f.fate(), f.outcome.candidates)
+}
+
+// ask prints why each object stops the run, and then the answers, which have to be the same for all.
+func (r *Recovery) ask(about []finding) {
+	q := r.questionAbout(about[0])
+	for i, f := range about {
+		why := r.whyStuck(f)
+		if i > 0 {
+			q.Address = "ADDRESS"
+			if len(f.outcome.candidates) > 0 {
+				why = r.reasonOf(f) + "; it has the same candidates"
+			}
+		}
+		r.Steps.Console.Print(f.String() + ": " + why)
+	}
+	for _, line := range answerLines(q, r.Command) {
 		r.Steps.Console.Print("  " + line)
 	}
 }
@@ -136,16 +168,6 @@ func summaryOf(stuck []finding) string {
 	return "no resource was changed, because an earlier run " + deed
 }
 
-// commonAnswers returns the answers for the first object, in a form that also fits the others.
-func (r *Recovery) commonAnswers(about []finding) []string {
-	general := r.questionAbout(about[0])
-	if len(about) > 1 {
-		general.Address = "ADDRESS"
-	}
-	general.Candidates = nil
-	return answerLines(general, r.Command)
-}
-
 // whyStuck says why a finding stops the run, and names the objects that a person could accept for it.
 func (r *Recovery) whyStuck(f finding) string {
 	why, separator := r.reasonOf(f), "; it may be "
@@ -162,6 +184,8 @@ func (r *Recovery) reasonOf(f finding) string {
 	switch {
 	case r.cannotImport(f):
 		return "its provider cannot import this type"
+	case r.isUndeclared(f):
+		return advice.Undeclared
 	case !f.is(asked) && !r.StopOnUnknown && (r.StopOnCutOff || r.StopOnSought):
 		why = "its create was interrupted, and may have left an object"
 	case !f.is(asked):
@@ -192,7 +216,7 @@ func answerLines(q advice.Question, command func(flags ...string) string) (lines
 }
 
 func (r *Recovery) questionAbout(f finding) advice.Question {
-	o := cause.Object{Kind: cause.Question, Address: f.address, Answered: cause.Mark(f.entry.ImportID), NoImport: r.cannotImport(f)}
+	o := cause.Object{Kind: cause.Question, Address: f.address, Answered: cause.Mark(f.entry.ImportID), NoImport: r.cannotImport(f), Undeclared: r.isUndeclared(f)}
 	switch made := f.outcome.object; f.outcome.cause {
 	case secretLost:
 		o.Kind = cause.LostSecret
@@ -219,6 +243,11 @@ func (r *Recovery) questionAbout(f finding) advice.Question {
 	}
 	o.Doubt = r.Steps.Console.Secrets.String(strings.Join(doubts, "; "))
 	return advice.Question{Object: o, Exists: f.fate() != result.FateUnknown}
+}
+
+func (r *Recovery) isUndeclared(f finding) bool {
+	a := r.worklist.attemptOf(f)
+	return a != nil && a.undeclared
 }
 
 func (r *Recovery) cannotImport(f finding) bool {

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -153,4 +155,94 @@ func TestReasonAdvisesNoMaskedUntaint(t *testing.T) {
 	if why := r.whyStuck(f); !strings.Contains(why, "untaint ADDRESS`") {
 		t.Errorf("the reason is %q", why)
 	}
+}
+
+func TestQuestionNamesTheRightsToListFirst(t *testing.T) {
+	withStack(t, "a refused list", func(s *stack) {
+		s.madeAfter(time.Second)
+		listed := s.listed
+		s.listed = nil
+		s.kill()
+		res := s.want(asks, "", regexp.QuoteMeta(advice.ListRights)+"\nkubernetes_config_map.a: ")
+		if tail := res.Error.Tail; !strings.Contains(tail, advice.ListRights+"\nkubernetes_config_map.a: ") || !cause.Decode(res.Error.Cause).ListFailed {
+			s.t.Errorf("the result lacks the rights: %s\n%s", tail, res.Error.Cause)
+		}
+		s.listed = listed
+		s.want(goesOn, "a=old/a", "")
+	})
+	withStack(t, "an old object", func(s *stack) {
+		s.madeAfter(-time.Hour)
+		s.kill()
+		if res, log := s.play(s.op); strings.Contains(log+res.Error.Tail, advice.ListRights) || cause.Decode(res.Error.Cause).ListFailed {
+			s.t.Errorf("the list has worked, and the run asks for rights:\n%s", log)
+		}
+	})
+}
+
+func TestQuestionAboutAnInstanceThatTheRootLacksAdvisesNoImport(t *testing.T) {
+	const at = "aws_vm.a[1]"
+	for name, tt := range map[string]struct {
+		entry   journal.Entry
+		isKnown bool // false if the plan fails, and so may have left the instance out
+	}{
+		"in flight":      {journal.Entry{Address: at, Status: journal.Started, Began: began}, true},
+		"created":        {journal.Entry{Address: at, Status: journal.Created, ID: "1"}, true},
+		"answered":       {journal.Entry{Address: at, Status: journal.Created, ImportID: "1"}, true},
+		"a plan's error": {journal.Entry{Address: at, Status: journal.Started, Began: began}, false},
+	} {
+		withStack(t, name, func(s *stack) {
+			other := s.started("aws_vm.a[0]", "0")
+			other.Status, other.broken = "", !tt.isKnown
+			s.killed.Entries = []journal.Entry{tt.entry}
+			s.configure = func(r *Recovery) { r.StopOnUnknown = true }
+			s.kill()
+			res, log := s.play(s.op)
+			for _, text := range []string{log, res.Error.Tail} {
+				if strings.Contains(text, advice.Undeclared) != tt.isKnown || strings.Contains(text, "--import") == tt.isKnown {
+					s.t.Errorf("the question is:\n%s", text)
+				}
+			}
+			if cause.Decode(res.Error.Cause).Objects[0].Undeclared != tt.isKnown {
+				s.t.Errorf("the cause is %s", res.Error.Cause)
+			}
+		})
+	}
+}
+
+func TestMissingImportTargetCountsOnlyForItsOwnAddress(t *testing.T) {
+	for summary, detail := range map[string]string{
+		"Configuration for import target does not exist": "The configuration for the given import module.m.a.b does not exist.",
+		"Cannot import to non-existent resource address": "Importing to resource address module.m.a.b is not possible, because",
+	} {
+		p := importPlan{errors: []runtime.Diagnostic{{Summary: summary, Detail: detail}}}
+		if !p.lacks("module.m.a.b") || p.lacks("a.b") {
+			t.Errorf("%q is misread", summary)
+		}
+	}
+}
+
+func TestSharedCandidatesArePrintedOnce(t *testing.T) {
+	withStack(t, "three alike objects, and one of another prefix", func(s *stack) {
+		s.listed = attributes{"kind": "Job"}
+		for i, prefix := range []string{"a-", "a-", "a-", "b-", "b-"} {
+			at := fmt.Sprintf("objects.value.%d.metadata.", i)
+			s.listed = with(s.listed, at+"namespace", "old", at+"name", fmt.Sprint(prefix, i), at+"generateName", prefix)
+			if i < 4 {
+				s.started(fmt.Sprint("kubernetes_job.j", i), fmt.Sprint("old/", prefix, i), "metadata.0.namespace", "old", "metadata.0.generate_name", prefix)
+			}
+		}
+		s.kill()
+		res, log := s.play(s.op)
+		if res.Error == nil {
+			s.t.Fatalf("the run asks nothing:\n%s", log)
+		}
+		for text, want := range map[string]int{"--import ADDRESS=old/a-": 3, "--import kubernetes_job.j3=old/b-": 2, "--import": 5, "--dismiss": 2, "same candidates": 2} {
+			if got := strings.Count(log, text); got != want {
+				s.t.Errorf("the log has %q %d times, want %d:\n%s", text, got, want, log)
+			}
+		}
+		if objects := cause.Decode(res.Error.Cause).Objects; len(objects) != 4 || len(objects[2].Candidates) != 3 || !strings.Contains(res.Error.Resources[2].Summary, "old/a-2") {
+			s.t.Errorf("the result lacks candidates: %+v", res.Error)
+		}
+	})
 }

@@ -80,7 +80,7 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 			finder.Types[parent] = true
 		}
 		if w.graph.Lacks(a.address) {
-			a.refusal = "the root no longer declares it: put it back for one run"
+			a.undeclared = true
 			a.end(unknown)
 		}
 	}
@@ -104,7 +104,7 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 			err = r.search(ctx, finder, p, failed, stored)
 		}
 	}
-	w.unfinished = w.hasWork()
+	w.unfinished, w.listFailed = w.hasWork(), finder.ListFailed
 	return err
 }
 

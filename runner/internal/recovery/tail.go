@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -50,12 +51,16 @@ func (r *Recovery) tailOf(stuck []finding, notes []string) string {
 	}
 	onlyList := "\nanswer with `" + r.Command() + "`"
 	text := mask(first.String() + ": " + why)
+	least := leastText
+	if r.lacksListRights(stuck) {
+		text, least = advice.ListRights+"\n"+text, least+len(advice.ListRights)
+	}
 	tail := mask("no resource was changed; " + text + cmp.Or(whole, onlyList) + more)
 	if len(tail) > result.TailSize {
 		end := mask(cmp.Or(short, onlyList) + more)
 		room, warnings := result.TailSize-len(end), warningsIn(text)
 		switch {
-		case room >= min(len(text), leastText) && warningsIn(result.Cut(text, room)) == warnings:
+		case room >= min(len(text), least) && warningsIn(result.Cut(text, room)) == warnings:
 		case strings.HasPrefix(warnings, acceptingReplaces) && len(warnings) <= room: // the command has the address
 			text = warnings
 		default:

@@ -34,6 +34,7 @@ type worklist struct {
 	// lost has the creates that had begun and whose objects the state lacked when the recovery started, by resource.
 	lost       map[string][]finding
 	unfinished bool // the recovery has stopped after [maxRounds], although it had more to try
+	listFailed bool // [search.Search.ListFailed]
 }
 
 // newWorklist opens an attempt for each finding that has an object to import or to look for. The function inputs

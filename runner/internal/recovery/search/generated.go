@@ -61,10 +61,11 @@ func listBlock(p object.Provider, in provider.Collection) body {
 }
 
 // listsOf returns the results of the list block with this name. If there are none although the plan has succeeded
-// (planErr is nil), it logs that the provider needs more rights.
+// (planErr is nil), it logs that the provider needs more rights, and sets [Search.ListFailed].
 func (s *Search) listsOf(found lookups, name string, c Create, planErr error) []object.Attributes {
 	lists := found.read[kubernetesList+"."+name]
 	if len(lists) == 0 && planErr == nil { // do not log the provider's error, which may quote a Secret
+		s.ListFailed = true
 		s.Steps.Console.Info("the search got no list of Kubernetes objects: the provider needs the rights to list that kind and customresourcedefinitions", "resource", c.Address)
 	}
 	return lists

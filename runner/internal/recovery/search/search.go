@@ -113,6 +113,8 @@ type Search struct {
 	NotBefore time.Time
 	// Types lists the resource types of all creates that may be searched for, so that the schemas are read only once.
 	Types map[string]bool
+	// ListFailed is set once the provider has failed to list a kind of Kubernetes objects.
+	ListFailed bool
 
 	schemas map[string]schema // by the source of the provider; nil until they are read
 }
