@@ -245,9 +245,11 @@ func (r *Recovery) questionAbout(f finding) advice.Question {
 	return advice.Question{Object: o, Exists: f.fate() != result.FateUnknown}
 }
 
+// isUndeclared reports whether a question is about an address that the root module lacks. A postponed import has no
+// question yet.
 func (r *Recovery) isUndeclared(f finding) bool {
 	a := r.worklist.attemptOf(f)
-	return a != nil && a.undeclared
+	return a != nil && a.undeclared && f.takesAnswer()
 }
 
 func (r *Recovery) cannotImport(f finding) bool {
