@@ -122,7 +122,8 @@ type Options struct {
 
 	Dialect result.Dialect // the form of the result; a local run ignores it
 
-	debugs bool // set by Debug
+	debugs  bool // set by Debug
+	inPlace bool // set by RunInPlace
 }
 
 // Validate returns an error if an option is missing or invalid, or if options contradict each

@@ -59,17 +59,7 @@ func (s *setup) readOptions() (err error) {
 	if o.DebugLog != "" && !o.DryRun {
 		s.steps.Console.Warn("the debug log holds credentials: remove --debug-log or CAPTF_DEBUG_LOG when you have what you need", "file", o.DebugLog)
 	}
-	s.request = operation.Request{
-		Op: o.Op, InitRetries: o.InitRetries, RestoreResources: o.RestoreResources, Checkpoints: s.profile.checkpoints, PrintDiff: s.host.Terminal,
-		PlanDestroy: o.Scope.Destroy, AlwaysHash: s.profile.alwaysHashes, PrefixP2: s.profile.prefixP2, Stack: s.place.ID, KeepAsking: s.profile.keepsAsking,
-		MarksNoChanges: s.profile.marksNoChanges, OffersNextPlan: s.profile.offersNextPlan, CheckMustSave: s.profile.checkMustSave,
-		ApproveOnce: o.ApproveOnce, NoReceipts: o.NoReceipts, StopOnUnknown: o.StopOnUnknown, SearchDelay: cmp.Or(o.SearchDelay, DefaultSearchDelay),
-		WantsOutputs: o.OutputsFile != "", AdoptByName: o.adoptsByName(), AdvisesByName: o.advisesByName(), StopOnSought: s.profile.stopsOnSought,
-		Approval: operation.Approval{
-			GuardDeletes: o.GuardDeletes, ExpectPlan: o.ExpectPlan, InputsHash: o.InputsHash, AllowDeletesHash: o.AllowDeletesHash, Await: o.AwaitApproval,
-			KeepDiff: o.KeepDiff && o.Op == naming.Apply, NamesDeletes: s.profile.namesDeletes, Policy: o.policy(),
-		},
-	}
+	s.buildRequest()
 	if o.AdoptByName && !o.adoptsByName() {
 		s.steps.Console.Info("--adopt-by-name has no effect, because it is only for an apply without an approval")
 	}
@@ -84,6 +74,23 @@ func (s *setup) readOptions() (err error) {
 		}
 	}
 	return nil
+}
+
+// buildRequest sets what the operation needs to know of the options.
+func (s *setup) buildRequest() {
+	o := &s.options
+	s.request = operation.Request{
+		Op: o.Op, InitRetries: o.InitRetries, RestoreResources: o.RestoreResources, Checkpoints: s.profile.checkpoints,
+		PrintDiff: s.host.Terminal || s.profile.printsPlans, PrintsNoChanges: s.profile.printsPlans,
+		PlanDestroy: o.Scope.Destroy, AlwaysHash: s.profile.alwaysHashes, PrefixP2: s.profile.prefixP2, Stack: s.place.ID, KeepAsking: s.profile.keepsAsking,
+		MarksNoChanges: s.profile.marksNoChanges, OffersNextPlan: s.profile.offersNextPlan, CheckMustSave: s.profile.checkMustSave,
+		ApproveOnce: o.ApproveOnce, NoReceipts: o.NoReceipts || s.profile.leavesLog, StopOnUnknown: o.StopOnUnknown, SearchDelay: cmp.Or(o.SearchDelay, DefaultSearchDelay),
+		WantsOutputs: o.OutputsFile != "", AdoptByName: o.adoptsByName(), AdvisesByName: o.advisesByName(), StopOnSought: s.profile.stopsOnSought,
+		Approval: operation.Approval{
+			GuardDeletes: o.GuardDeletes, ExpectPlan: o.ExpectPlan, InputsHash: o.InputsHash, AllowDeletesHash: o.AllowDeletesHash, Await: o.AwaitApproval,
+			KeepDiff: o.KeepDiff && o.Op == naming.Apply, NamesDeletes: s.profile.namesDeletes, Policy: o.policy(),
+		},
+	}
 }
 
 func (s *setup) claimer() workdir.Claimer {

@@ -1,6 +1,9 @@
 package runner
 
 import (
+	"slices"
+	"strings"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -24,6 +27,7 @@ const (
 	byCAPTF                     // CAPTF's own controller: the result has its format, and the Job is not a launcher's
 	locally                     // with --local
 	forDebugging                // the function Debug, for captf debug
+	byScript                    // the function RunInPlace, for a command under captf-runner wrap
 )
 
 // profile holds every setting that depends on the kind of a run: who has started it, where, and for which operation.
@@ -59,6 +63,10 @@ type profile struct {
 	checkMustSave                  bool // see CheckMustSave of operation.Request
 	namesDeletes                   bool // see NamesDeletes of operation.Approval
 	dropsApprovals                 bool // a successful destroy deletes the approvals of a CAPTF object
+
+	sharesPod   bool // see Shared of locking.Pod
+	printsPlans bool // the run prints the diff of a separate plan, even one without changes, as the runtime does
+	leavesLog   bool // the caller has asked for the runtime's log, so the run must not read it for receipts
 }
 
 // profileOf is the only place that infers what kind of run this is.
@@ -108,6 +116,10 @@ func profileOf(o Options, environ []string, pid int) profile {
 		p.starter = forDebugging
 		// no Terragrunt checks: the Job that is debugged may have been exempt from them
 		p.terragrunt = input.TerragruntUse{}
+	case o.inPlace:
+		p.starter = byScript
+		p.sharesPod, p.printsPlans, p.keepsAsking = true, true, true
+		p.leavesLog = slices.ContainsFunc(environ, func(pair string) bool { return strings.HasPrefix(pair, "TF_LOG") && !strings.HasSuffix(pair, "=") })
 	case o.Local:
 		p.starter = locally
 	case isLaunched:
@@ -165,6 +177,17 @@ func (p profile) hints(besideState bool) failure.Hints {
 		hints.DeadHolder = "release it with captf lock release"
 		hints.DiskFull = "give the pod more ephemeral storage"
 		hints.LeftLock = func(string) string { return "the next launch releases it" }
+	case p.starter == byScript:
+		hints.Init, hints.DiskFull = "correct the module or its inputs, or run init again", "give the pod more ephemeral storage"
+		hints.DeadHolder = "release it with the runtime's force-unlock"
+		hints.LeftLock = func(string) string { return "the next pod releases it, and so does the runtime's force-unlock" }
+		hints.Unread = "copy it out of this pod, and push it with the runtime's state push"
+		hints.Whereabouts = func(saved result.Saved, where string) string {
+			if saved == result.SavedLost {
+				return where + ": " + hints.Unread
+			}
+			return where + ": the next apply pushes it"
+		}
 	case p.takesTurns:
 		hints.LeftLock = func(string) string { return "the next run releases it once this pod has ended" }
 	case besideState && p.starter != byCAPTF:

@@ -142,16 +142,18 @@ func parseFlags(f *flag.FlagSet, args, environ []string) error {
 // implyDefaults sets the options whose defaults are not fixed, unless their flags were given: --stack implies
 // --unlock-stale, and --stop-timeout may follow the pod's grace period.
 func implyDefaults(o *runner.Options, parsed *flag.FlagSet, environ []string) {
-	isGiven := func(f runflag.Flag) bool {
-		value, _ := lookup(environ, f.Env())
-		given := value != ""
-		parsed.Visit(func(set *flag.Flag) { given = given || set.Name == f.Name })
-		return given
-	}
-	if !isGiven(runflag.UnlockStale) {
+	if !isGiven(runflag.UnlockStale, parsed, environ) {
 		o.UnlockStale = o.Stack != ""
 	}
-	o.StopTimeoutFromPod = !isGiven(runflag.StopTimeout)
+	o.StopTimeoutFromPod = !isGiven(runflag.StopTimeout, parsed, environ)
+}
+
+// isGiven reports whether a flag is on the command line, or has a value in the environment.
+func isGiven(f runflag.Flag, parsed *flag.FlagSet, environ []string) bool {
+	value, _ := lookup(environ, f.Env())
+	given := value != ""
+	parsed.Visit(func(set *flag.Flag) { given = given || set.Name == f.Name })
+	return given
 }
 
 // parseEnv sets each flag whose CAPTF_ variable is not empty. [emptyValues.check] later decides whether an empty

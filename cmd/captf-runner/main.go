@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"runtime/debug"
+	"slices"
 
+	"github.com/captf/captf-runner/cmd/captf-runner/internal/supervisor"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -22,6 +25,9 @@ func main() {
 
 // run is main, with everything that it uses from the process as arguments.
 func run(args, environ []string, stdout, stderr io.Writer) int {
+	if slices.Contains(supervisor.Runtimes, filepath.Base(args[0])) {
+		return standIn(args[0], args[1:], stdout, stderr)
+	}
 	if len(args) < 2 {
 		fmt.Fprint(stderr, usage)
 		return result.ExitUsage
@@ -29,6 +35,8 @@ func run(args, environ []string, stdout, stderr io.Writer) int {
 	switch program, command, args := args[0], args[1], args[2:]; {
 	case command == "run":
 		return runOperation(program, args, environ, stdout, stderr)
+	case command == "wrap":
+		return wrap(args, environ, stdout, stderr)
 	case command == "debug":
 		return debugRoot(args, environ, stdout, stderr)
 	case command == "wait":
@@ -52,6 +60,7 @@ const usage = `usage: captf-runner COMMAND
 
   run --op OP [flags]  run one operation: apply, destroy, refresh, drift, plan, restore,
                        recover, exec or fetch
+  wrap [flags] -- CMD  run a script or Terragrunt, and protect its plans and applies
   debug [flags] [CMD]  plan, or run a command in the root, on a copy of the state
   wait [flags]         keep the pod of captf debug --pod, and its flags for debug
   copy DEST            put this executable at DEST, mode 0755, atomically

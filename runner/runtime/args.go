@@ -14,6 +14,7 @@ type Args struct {
 	// Deprecated: Put the files into the root as *.auto.tfvars, as a run does. The versions of the
 	// runtimes disagree on which commands take -var-file.
 	VarFiles    []string
+	Variables   []string // whole -var and -var-file arguments, for the steps that plan or import
 	Targets     []string // for -target
 	Replace     []string // for -replace, which only Apply and Plan allow
 	SkipRefresh bool     // -refresh=false, which RefreshOnly does not allow
@@ -42,6 +43,7 @@ func (a Args) planning(args []string) []string {
 	for _, file := range a.VarFiles {
 		args = append(args, "-var-file="+file)
 	}
+	args = append(args, a.Variables...)
 	for _, address := range a.Targets {
 		args = append(args, "-target="+address)
 	}
@@ -126,7 +128,7 @@ func (a Args) StatePush(file string, force bool) []string {
 
 // Import adds an existing object to the state.
 func (a Args) Import(address, id string) []string {
-	return append(a.common("import"), "--", address, id)
+	return append(append(a.common("import"), a.Variables...), "--", address, id)
 }
 
 // ProbeLock takes the lock and releases it, and changes nothing.

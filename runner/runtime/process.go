@@ -32,6 +32,8 @@ type process struct {
 	// Inherited is an open file that the process and its descendants inherit, or nil. A flock on it
 	// is held until the last of them has ended.
 	Inherited *os.File
+	// SparesBackground is [Runtime.SparesBackground].
+	SparesBackground bool
 	// Writing, unless it is nil, reports whether a create, an update or an action may be in flight. A stop then begins
 	// by pausing the processes; see [process.interruptBetweenRequests].
 	Writing func() bool
@@ -50,7 +52,7 @@ type Exit struct {
 	Asked     bool           // the runner has stopped it, normally with a SIGINT
 	Pressed   bool           // the runner sent it a second SIGINT
 	Killed    bool           // the runner sent SIGKILL to its group
-	GroupGone bool           // no process of its group is left
+	GroupGone bool           // no process of its group is left, except those of [Runtime.SparesBackground]
 	Duration  time.Duration
 	MaxRSSKiB int64
 }
@@ -97,7 +99,8 @@ func (p process) Run(ctx context.Context, stop *Stop) (Exit, error) {
 	exit.Duration = time.Since(start)
 	// Providers and provisioners are in the same group. If they outlived the runtime, they would go
 	// on changing things.
-	exit.GroupGone = endGroup(cmd.Process.Pid)
+	hasEndedProviders := !exit.Asked && exit.Code >= 0 && exit.Code <= 1 // any other code may be that of a crash
+	exit.GroupGone = p.SparesBackground && hasEndedProviders || endGroup(cmd.Process.Pid)
 	out.drain()
 	return exit, nil
 }

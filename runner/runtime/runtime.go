@@ -39,6 +39,11 @@ type Runtime struct {
 	// Inherited is an open file that every process of the runtime inherits, except those started by
 	// terraform-exec, or nil. A flock on it is held until the last of them has ended.
 	Inherited *os.File
+	// Echo, unless it is nil, gets the standard output of [Runtime.Run], unchanged.
+	Echo io.Writer
+	// SparesBackground leaves the processes alive that a provisioner has started in the background, if the runtime has
+	// come to its own end.
+	SparesBackground bool
 
 	// tf is nil if terraform-exec cannot run the command: it takes only a path, and no TF_VAR_*.
 	tf *tfexec.Terraform
@@ -100,6 +105,9 @@ func (r *Runtime) RunInput(ctx context.Context, args []string, input io.Reader, 
 	}
 	p := r.process(args)
 	p.Stdin, p.Stdout, p.Stderr = input, paced{stdout.lines, reader.begun}, stderr.lines
+	if r.Echo != nil {
+		p.Stdout = io.MultiWriter(p.Stdout, unfailing{r.Echo})
+	}
 	p.Writing = reader.writing
 	p.Guarding = reader.guarding
 	p.EndingPause = reader.endingPause
@@ -116,11 +124,19 @@ func (r *Runtime) RunInput(ctx context.Context, args []string, input io.Reader, 
 	return exit, reader.output, err
 }
 
+// unfailing hides the errors of a writer, so that a closed [Runtime.Echo] does not end the parsing of events.
+type unfailing struct{ io.Writer }
+
+func (w unfailing) Write(p []byte) (int, error) {
+	_, _ = w.Writer.Write(p)
+	return len(p), nil
+}
+
 // process returns a command of the runtime, without its streams.
 func (r *Runtime) process(args []string) process {
 	return process{
 		Command: append(r.Command[:len(r.Command):len(r.Command)], args...),
-		Dir:     r.Dir, Env: r.Env.Vars, Inherited: r.Inherited,
+		Dir:     r.Dir, Env: r.Env.Vars, Inherited: r.Inherited, SparesBackground: r.SparesBackground,
 	}
 }
 

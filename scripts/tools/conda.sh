@@ -12,7 +12,7 @@
 #   services    the same with the postgresql, vault and random providers, to .tools/services, and PostgreSQL, Vault
 #               and helm, to .tools/bin; root's PostgreSQL is kept in /var/cache/captf-runner
 #   k8s         etcd, the Kubernetes components and kubectl, to .tools/bin
-#   goreleaser  to .tools/bin, as are the groups shellcheck and conftest
+#   goreleaser  to .tools/bin, as are the groups shellcheck, conftest and terragrunt
 set -euo pipefail
 # shellcheck source=scripts/tools/cache.sh
 . "$(dirname "${BASH_SOURCE[0]}")/cache.sh"
@@ -104,6 +104,10 @@ for group in "$@"; do
 		install conftest=0.68.0
 		ln -sf "$prefix/bin/conftest" "$tools/bin/"
 		;;
-	*) say "unknown group $group: use tofu, terraform, providers, aws, clouds, openstack, oci, services, k8s, goreleaser, shellcheck or conftest"; exit 2 ;;
+	terragrunt)
+		install terragrunt=1.0.6
+		ln -sf "$prefix/bin/terragrunt" "$tools/bin/"
+		;;
+	*) say "unknown group $group: use tofu, terraform, providers, aws, clouds, openstack, oci, services, k8s, goreleaser, shellcheck, conftest or terragrunt"; exit 2 ;;
 	esac
 done

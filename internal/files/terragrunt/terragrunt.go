@@ -18,7 +18,7 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-const moveIn = "to move in, use the folder with the module's .tf files as the root, put the inputs into its terraform.tfvars or a --var-file, " +
+const moveIn = "run Terragrunt itself under captf-runner wrap; or, to move in, use the folder with the module's .tf files as the root, put the inputs into its terraform.tfvars or a --var-file, " +
 	"pass on what any extra_arguments set, add the files that Terragrunt generates, and remove Terragrunt's own file"
 
 // Check returns a warning if dir has a Terragrunt configuration, because the runner does not read it. The parameter

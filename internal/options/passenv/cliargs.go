@@ -37,7 +37,7 @@ func (r Rule) CheckCLIArgs(getenv func(string) string) error {
 		variables = append(variables, "TF_CLI_ARGS_init", "TF_CLI_ARGS_plan")
 	}
 	for _, variable := range variables {
-		for _, flag := range harmfulFlags(shellWords(getenv(variable))) {
+		for _, flag := range harmfulFlags(ShellWords(getenv(variable))) {
 			limits := slices.Contains(limitingFlags, strings.TrimLeft(flag, "-"))
 			switch {
 			case limits && !r.targeted:
@@ -74,8 +74,8 @@ func harmfulFlags(words []string) (flags []string) {
 	return flags
 }
 
-// shellWords splits text at spaces, and removes quotes and backslashes as a shell does. It leaves out empty words.
-func shellWords(text string) []string {
+// ShellWords splits text at spaces, and removes quotes and backslashes as a shell does. It leaves out empty words.
+func ShellWords(text string) []string {
 	words := []string{""}
 	var quote rune
 	escaped := false

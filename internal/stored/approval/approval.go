@@ -35,6 +35,17 @@ type Ledger struct {
 	// failed action stays until a run has reported its failure. The field is lost if an older program writes the
 	// record.
 	Actions []Action `json:"actions,omitempty"`
+	// Judged is true from the moment that a plan with -out under captf-runner wrap has judged CutOff and Actions as an
+	// apply would, until the next apply changes something. An older program drops the field, so it is planned again.
+	Judged bool `json:"judged,omitempty"`
+}
+
+// Unjudged reports whether an interrupted update or action may still make an apply wait or stop.
+func (r *Ledger) Unjudged() bool {
+	mayHoldUp := func(u Update) bool {
+		return u.Stage.WasCutOff() && u.Wait != GivenUp && !u.InDoubt() || u.HoldsUp() || u.Unreported || u.RanOnce
+	}
+	return !r.Judged && len(r.Actions)+len(r.Updates(mayHoldUp)) > 0
 }
 
 // Apply is an approved apply or destroy that has begun. It may take several runs.
@@ -83,7 +94,7 @@ func shortened(hash string) string { return fmt.Sprintf("%.16s", digits(hash)) }
 
 // Clone returns a copy of r. The copy's fields, and the fields of its Last, can be set without changing r.
 func (r *Ledger) Clone() Ledger {
-	clone := Ledger{Used: slices.Clone(r.Used), Generation: r.Generation, CutOff: maps.Clone(r.CutOff), Actions: slices.Clone(r.Actions)}
+	clone := Ledger{Used: slices.Clone(r.Used), Generation: r.Generation, CutOff: maps.Clone(r.CutOff), Actions: slices.Clone(r.Actions), Judged: r.Judged}
 	if r.Last != nil {
 		clone.Last = new(*r.Last)
 	}

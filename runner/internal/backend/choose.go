@@ -111,7 +111,7 @@ func (from Sources) choose(given []backendconfig.Setting, own bool) (Choice, err
 		s.Values[g.Key] = g.Value
 	}
 	if own && kind == "http" {
-		s.inherit(from.Environ, b)
+		s.inherit("TF_HTTP_", from.Environ, b)
 	}
 	s.Incomplete = slices.ContainsFunc(b.computed, s.Computes)
 	if kind != "" || from.Module != nil { // the type says which settings are secret
@@ -200,11 +200,11 @@ func withNamespace(given []backendconfig.Setting, b block, fallback string) (_ [
 	return append(given, backendconfig.Setting{Key: "namespace", Value: fallback}), ""
 }
 
-// inherit lets an http backend take settings from the TF_HTTP_* in environ, as it does in a shell.
-func (s *Settings) inherit(environ []string, b block) {
+// inherit lets a backend take settings from the variables in environ that have this prefix, as it does in a shell.
+func (s *Settings) inherit(prefix string, environ []string, b block) {
 	for _, pair := range environ {
 		name, value, _ := strings.Cut(pair, "=")
-		key, isSetting := strings.CutPrefix(name, "TF_HTTP_")
+		key, isSetting := strings.CutPrefix(name, prefix)
 		if !isSetting {
 			continue
 		}

@@ -15,7 +15,7 @@ import (
 func (r Request) losesOnlyDiff(err error) bool {
 	f, failed := errors.AsType[*failure.Error](err)
 	isUnreadable := failed && f.Step == step.Show && f.Kind == result.KindStep
-	return isUnreadable && r.Op == naming.Apply && !r.Approval.judgesPlan() && len(r.PlanJSON) == 0
+	return isUnreadable && r.Op != naming.Plan && !r.Approval.judgesPlan() && len(r.PlanJSON) == 0
 }
 
 // applyWithoutDiff runs the apply again as a single command, without a saved plan. The plan that was saved is of no

@@ -173,7 +173,7 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 			}
 		case c.Name == step.Apply:
 			done[c.Name], err = o.apply(ctx, c)
-			if first := o.findMisreported(done[c.Name]); first != nil && o.misreported == nil {
+			if first := o.findMisreported(done[c.Name]); first != nil && o.misreported == nil && o.GivenPlan == "" && o.Steps.MayRestart() {
 				return o.planOnceMore(ctx, first)
 			}
 		case o.Op == naming.Destroy:
@@ -182,6 +182,9 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 			err = o.refresh(ctx, c)
 		case c.Name != step.StatePush || !o.noPush:
 			done[c.Name], err = o.run(ctx, c)
+		}
+		if err != nil && o.GivenPlan != "" { // a repeat would apply the same plan
+			return err
 		}
 		if err != nil {
 			return o.Approval.orStale(err)

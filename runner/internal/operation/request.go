@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"slices"
 	"time"
 
 	"github.com/captf/captf-runner/internal/options/statecmd"
@@ -40,10 +41,15 @@ type Request struct {
 	OffersNextPlan   bool
 	RestoreResources int
 	PrintDiff        bool // print the plan's diff, because a person reads it in the run's output
+	PrintsNoChanges  bool // with PrintDiff and KeepDiff, print the text of a plan without changes too
 	Checkpoints      recorder.Checkpoints
 	PlanJSON         []Keep // each gets the JSON of the plan
 	Exec             statecmd.Command
 	Backup           Backup // backs up the state before Exec edits it; nil if the caller has its own backup
+	// GivenPlan is the absolute path of a plan that the user has saved. The run applies that, and makes no other.
+	GivenPlan string
+	// PlanVariables has the -var and -var-file arguments for the apply of a saved plan.
+	PlanVariables []string
 
 	ApproveOnce, KeepAsking, NoReceipts, StopOnUnknown bool
 	AdoptByName, AdvisesByName, StopOnSought           bool
@@ -80,10 +86,16 @@ func (r Request) commands(dir *workdir.Dir) []step.Command {
 	if r.Approval.Await > 0 || r.Approval.KeepDiff {
 		plan = readable // a person is going to read it
 	}
+	applyPlan := change(string(r.Op), func(a runtime.Args) []string { return slices.Insert(a.ApplyPlan(dir.Plan()), 1, r.PlanVariables...) })
+	switch {
+	case r.GivenPlan != "" && r.Approval.needsPlan():
+		return []step.Command{show, applyPlan}
+	case r.GivenPlan != "": // it could not be read
+		return []step.Command{applyPlan}
 	// The operation plan can have a policy too, but must not apply.
-	if r.Approval.needsPlan() && r.Op != naming.Plan {
+	case r.Approval.needsPlan() && r.Op != naming.Plan:
 		// A plan without changes is applied too: that saves what its refresh found, and a new encryption.
-		return []step.Command{plan, show, change(string(r.Op), func(a runtime.Args) []string { return a.ApplyPlan(dir.Plan()) })}
+		return []step.Command{plan, show, applyPlan}
 	}
 	return map[naming.Op][]step.Command{
 		naming.Apply:   {change(step.Apply, runtime.Args.Apply)},

@@ -46,7 +46,7 @@ func (p savedPlan) result() result.Plan {
 func (o *Operation) readPlan(ctx context.Context, planning step.Outcome) (p savedPlan, err error) {
 	file := planjson.Beside(o.Dir.Plan())
 	defer os.Remove(file) // the plan's JSON has every input, including secrets
-	p = savedPlan{planning: planning, hasChanges: planning.Exit.Code != 0}
+	p = savedPlan{planning: planning, hasChanges: planning.Exit.Code != 0 || o.GivenPlan != ""}
 	hasPolicy := o.Approval.Policy != ""
 	needsContent := p.hasChanges || hasPolicy || len(o.PlanJSON) > 0 || o.Resumption.Resumes(o.Approval.ExpectPlan)
 	if needsContent {

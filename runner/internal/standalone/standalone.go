@@ -31,6 +31,7 @@ type Run struct {
 	ApproveOnce, StopTimeoutFromPod, DryRun bool
 	Owner                                   metav1.OwnerReference // the Job that the flags name, if any
 	Process                                 pod.Process
+	SharesPod                               bool // see Shared of [locking.Pod]
 }
 
 // Job does a launcher's work for one standalone run. Without --stack and --unlock-stale, it does nothing.
@@ -85,7 +86,7 @@ func (j *Job) FindPod(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	j.pod = &locking.Pod{Name: own.Metadata.Name, Alone: own.RunsAlone(j.run.Process.PID)}
+	j.pod = &locking.Pod{Name: own.Metadata.Name, Alone: own.RunsAlone(j.run.Process.PID), Shared: j.run.SharesPod}
 	if j.run.StopTimeoutFromPod {
 		j.steps.Stop.SetBudget(own.StopTimeout())
 	}

@@ -78,7 +78,7 @@ func (p *progress) tell(ctx context.Context, con *console.Console) {
 		if text := p.text(time.Now()); con.Terminal {
 			con.Live(text)
 		} else if text != "" {
-			con.Print(text)
+			con.Relay(text, false)
 			con.Notify("Progress", text)
 		}
 	}

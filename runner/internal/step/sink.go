@@ -20,6 +20,7 @@ type sink struct {
 	console  *console.Console
 	stop     *runtime.Stop
 	progress *progress
+	caller   *Caller                 // may be nil
 	opening  func()                  // called when the step is about to wait for its lock or its state
 	locked   func()                  // the step holds the lock; called once
 	planned  func([]runtime.Change)  // the step has announced all of its changes; called once
@@ -32,6 +33,8 @@ type sink struct {
 
 	quiet bool // show nothing unless the step fails
 	hold  bool // show text only if the step fails
+	// textIsProgress is true if the lines that are no events come from standard output, and not from standard error.
+	textIsProgress bool
 
 	noOwnLockFile, noSummary, noDrift bool
 
@@ -71,8 +74,8 @@ func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
 		s.begun(sofar.Changes)
 	}
 	isHidden := s.quiet || (s.noSummary && e.Changes != nil) || (s.noDrift && e.Type == "resource_drift")
-	if text := e.Text(); text != "" && !isHidden && !s.folds(text) {
-		s.console.Print(text)
+	if text := s.caller.see(e); text != "" && !isHidden && !s.folds(text) {
+		s.console.Relay(text, e.Level == "error")
 	}
 }
 
@@ -129,7 +132,7 @@ func (s *sink) Text(line string) {
 	}
 	misleads := s.noOwnLockFile && commitLockFile().MatchString(line)
 	if !s.hold && !s.quiet && !misleads && !s.folds(line) {
-		s.console.Print(line)
+		s.console.Relay(line, !s.textIsProgress)
 	}
 }
 
@@ -145,7 +148,7 @@ func (s *sink) show(output *runtime.Output) {
 		s.console.Print(text)
 	}
 	if s.quiet && output.Tail() != "" {
-		s.console.Print(output.Tail())
+		s.console.Relay(output.Tail(), true)
 	}
 }
 

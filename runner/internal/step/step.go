@@ -105,6 +105,8 @@ type Runner struct {
 	// MasksAsCAPTF is true if CAPTF has generated the root module. The values to mask then come from
 	// [plan.SensitiveOfWrapper].
 	MasksAsCAPTF bool
+	// Caller is nil unless the runner stands in for the runtime.
+	Caller *Caller
 
 	started      bool // some command could be started
 	versioned    bool // the version of the runtime is recorded
@@ -208,6 +210,9 @@ func (r *Runner) runOnce(ctx context.Context, c Command, observer Observer) (o O
 	if rt.Readable, rt.MaxPlanned = c.Readable, c.MaxPlanned; c.Name == Init {
 		rt = rt.ForInit()
 	}
+	if c.Changes && !r.MayRestart() {
+		rt.Echo = r.Caller.Out
+	}
 	o = r.Begin(c)
 	out, end := r.watch(ctx, o.Command, observer, giveUp)
 	endRelay := r.beginRelay(ctx, c)
@@ -255,7 +260,7 @@ func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp
 	var background sync.WaitGroup
 	running, ended := context.WithCancel(context.WithoutCancel(ctx))
 	out = &sink{
-		console: r.Console, stop: r.Stop, progress: &progress{planned: len(c.Planned)},
+		console: r.Console, stop: r.Stop, progress: &progress{planned: len(c.Planned)}, caller: r.Caller, textIsProgress: c.Readable && r.Getenv("TF_LOG") == "",
 		locked: observer.Locked, begun: r.Report.Begun, hold: c.Name == Init && r.QuietInit, noOwnLockFile: r.NoOwnLockFile,
 		quiet: c.Quiet, noSummary: c.NoSummary, noDrift: c.NoDrift, changes: c.Changes, watch: c.Watch, actions: c.Actions,
 	}
@@ -265,7 +270,11 @@ func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp
 	}
 	dog := &watchdog{log: r.Console.Logger, out: out, giveUp: giveUp, work: runtime.WorkSoFar, foreign: observer.Foreign, command: c}
 	limit := r.Budget.Left() + pollingStep
-	out.opening = func() { dog.begin(ctx, limit) }
+	out.opening = func() {
+		if r.Caller == nil { // a caller's -lock-timeout does not limit how long a slow backend may take
+			dog.begin(ctx, limit)
+		}
+	}
 	background.Go(func() { out.progress.tell(running, r.Console) })
 	return out, func() { ended(); background.Wait() }
 }

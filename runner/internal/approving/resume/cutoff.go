@@ -2,6 +2,7 @@ package resume
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -18,6 +19,15 @@ import (
 
 // CutOff returns the updates that earlier runs have not seen succeed, by address. See [approval.Ledger.CutOff].
 func (t *Tracker) CutOff() map[string]approval.Update { return t.record.CutOff }
+
+// Unjudged reads the record, and returns its [approval.Ledger.Unjudged]. As in [Tracker.Open], a record that cannot be
+// decoded counts as empty.
+func (t *Tracker) Unjudged(ctx context.Context) (bool, error) {
+	if err := t.load(ctx); err != nil && !errors.Is(err, approval.ErrUnreadable) {
+		return false, err
+	}
+	return t.record.Unjudged(), nil
+}
 
 // IsRetryOf reports whether this run has the inputs of the apply that has begun an update.
 func (t *Tracker) IsRetryOf(u approval.Update) bool {
@@ -48,6 +58,7 @@ func StoredActions(invocations ...[]runtime.Invocation) (actions []approval.Acti
 // noteCutOff updates the record's unfinished updates and actions from the progress of the command that is being
 // watched.
 func (t *Tracker) noteCutOff(r *approval.Ledger, steps resources) {
+	r.Judged = false
 	r.NoteUpdates(steps, t.inputs, t.lasting)
 	for at, digest := range t.Groups {
 		r.NoteGroup(at, digest)
@@ -65,7 +76,7 @@ func (t *Tracker) EditCutOff(ctx context.Context, edit func(*approval.Ledger)) e
 	}
 	edited := t.record.Clone()
 	edit(&edited)
-	if maps.Equal(edited.CutOff, t.record.CutOff) && slices.Equal(edited.Actions, t.record.Actions) {
+	if maps.Equal(edited.CutOff, t.record.CutOff) && slices.Equal(edited.Actions, t.record.Actions) && edited.Judged == t.record.Judged {
 		return nil
 	}
 	return t.update(ctx, func(r *approval.Ledger) error {

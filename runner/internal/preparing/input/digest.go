@@ -38,8 +38,14 @@ func (r *Root) LastingDigest(salt string) string {
 }
 
 func (r *Root) digestWithout(salt string, variables []string) string {
+	if r.Fixed != (Digests{}) {
+		return r.Fixed.salted(salt, len(variables) > 0)
+	}
 	hash := sha256.New()
 	fmt.Fprintln(hash, salt)
+	for _, file := range r.arguments {
+		hashValues(hash, file, variables)
+	}
 	r.hashFiles(hash, func(name string) bool { return root.IsConfig(name) || dataFile().MatchString(name) }, func(path string) []byte {
 		name := filepath.Base(path)
 		isGiven := slices.ContainsFunc(r.variableArgs(), func(arg string) bool {
@@ -79,17 +85,23 @@ func sumOf(path string) []byte {
 // sumWithout returns a hash of a variables file that ignores the values of the named variables.
 func sumWithout(path string, variables []string) []byte {
 	content, unread := hclfile.Read(path)
-	values, err := root.VarFile{Name: path, Content: content}.Split()
-	if unread != nil || err != nil {
+	hash := sha256.New()
+	if unread != nil || !hashValues(hash, root.VarFile{Name: path, Content: content}, variables) {
 		return sumOf(path)
 	}
-	hash := sha256.New()
+	return hash.Sum(nil)
+}
+
+// hashValues writes the values in a variables file to the hash, except those of the named variables. It reports whether
+// the file could be parsed.
+func hashValues(hash io.Writer, file root.VarFile, variables []string) bool {
+	values, err := file.Split()
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if !slices.Contains(variables, name) {
-			hash.Write(values[name].Content)
+			_, _ = hash.Write(values[name].Content)
 		}
 	}
-	return hash.Sum(nil)
+	return err == nil
 }
 
 // ConfigDigest returns a hash of the configuration files, and of the strings and numbers in the variables. Unlike
@@ -103,7 +115,7 @@ func (r *Root) ConfigDigest(salt string) string {
 	ephemeral, _ := r.Ephemeral()
 	files, _ := readAutoLoaded(r.dir.Root)
 	var values root.Inputs
-	for _, file := range append(files, r.fromEnvironment(r.runtime.Env.Vars)...) {
+	for _, file := range slices.Concat(files, r.arguments, r.fromEnvironment(r.runtime.Env.Vars)) {
 		_ = values.Add(file)
 	}
 	for _, name := range values.Names() {

@@ -36,6 +36,11 @@ type Root struct {
 	Sources
 	Module  *root.Module // what the root declares
 	Private []string     // files with the user's secrets that were written for the runtime
+	// Fixed is what [Root.Digest] and [Root.LastingDigest] stand for. Only [ReadInPlace] sets it, because a user's script
+	// may write files into the root module's folder between a plan and its apply.
+	Fixed Digests
+
+	arguments []root.VarFile // the values of Vars, if no file in the root module's folder has them
 
 	dir            *workdir.Dir
 	console        *console.Console

@@ -16,31 +16,13 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// collectVariables writes the values of --var-file and --var into files in the root module's folder. It also masks the
-// values of sensitive variables, wherever they come from. environ is the runtime's environment.
+// collectVariables writes the values of --var-file and --var into files in the root module's folder. environ is the
+// runtime's environment.
 func (r *Root) collectVariables(environ []string) error {
-	own, err := readAutoLoaded(r.dir.Root)
-	if err != nil {
-		return fmt.Errorf("variables: %w", err)
-	}
-	given, err := r.givenVariables(r.Module)
+	own, given, err := r.readVariables(environ)
 	if err != nil {
 		return err
 	}
-	for _, name := range r.HideVars {
-		if _, declared := r.Module.Variables[name]; !declared {
-			r.console.Warn("--hide-var: the root declares no variable " + name)
-		}
-	}
-	for _, file := range slices.Concat(own, given) {
-		if err := r.add(file); err != nil {
-			return fmt.Errorf("variables: %w: correct the file", err)
-		}
-	}
-	for _, file := range r.fromEnvironment(environ) {
-		_ = r.add(file)
-	}
-	r.hide(r.secrets())
 	for i, name := range overridingNames(own, given) {
 		path := filepath.Join(r.dir.Root, name)
 		r.Private = append(r.Private, path)
@@ -49,6 +31,34 @@ func (r *Root) collectVariables(environ []string) error {
 		}
 	}
 	return nil
+}
+
+// readVariables returns the root module's own files of variables, and a file for each --var-file and --var. It masks
+// the values of sensitive variables, wherever they come from.
+func (r *Root) readVariables(environ []string) (own, given []root.VarFile, err error) {
+	own, err = readAutoLoaded(r.dir.Root)
+	if err != nil {
+		return nil, nil, fmt.Errorf("variables: %w", err)
+	}
+	given, err = r.givenVariables(r.Module)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, name := range r.HideVars {
+		if _, declared := r.Module.Variables[name]; !declared {
+			r.console.Warn("--hide-var: the root declares no variable " + name)
+		}
+	}
+	for _, file := range slices.Concat(own, given) {
+		if err := r.add(file); err != nil {
+			return nil, nil, fmt.Errorf("variables: %w: correct the file", err)
+		}
+	}
+	for _, file := range r.fromEnvironment(environ) {
+		_ = r.add(file)
+	}
+	r.hide(r.secrets())
+	return own, given, nil
 }
 
 // fromEnvironment returns a file for each TF_VAR_ variable with a valid value. A file may override an invalid one;

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
@@ -19,6 +21,11 @@ func IsGenerated(name string) bool { return strings.HasPrefix(name, generatedPre
 // Generate adds a temporary file to the root module, for one command of a recovery. Call the returned function
 // afterwards, to remove the file.
 func (d *Dir) Generate(name string, content []byte) (remove func(), err error) {
+	if d.users != nil { // another command in this folder must not load the file
+		if err := d.users.holdRoot(unix.LOCK_EX); err != nil {
+			return nil, err
+		}
+	}
 	path := filepath.Join(d.Root, generatedPrefix+name)
 	remove = func() { _ = os.Remove(path) } // the next run makes the root anew
 	if err := os.WriteFile(path, content, 0o600); err != nil {

@@ -17,11 +17,11 @@ var hashes = lazyregexp.New(`(?m)^\s*hashes\s*=\s*\[[^]]*\]`)
 // TrustProviders replaces the dependency lock file with one that has no hashes, until the returned function is called.
 // The commands after init then do not verify the providers again. Verifying a large provider takes longer than the
 // command itself, and a recovery has many commands. If the file cannot be replaced, the commands verify the providers
-// as usual.
+// as usual. So they do with [InPlace], where a kill would leave the user without the file.
 func (d *Dir) TrustProviders() (restore func()) {
 	own := filepath.Join(d.Path, "own"+root.LockFile)
 	text, err := os.ReadFile(d.LockFile())
-	if err != nil || os.Rename(d.LockFile(), own) != nil { // it may be a link to the user's file
+	if err != nil || d.users != nil || os.Rename(d.LockFile(), own) != nil { // it may be a link to the user's file
 		return func() {}
 	}
 	restore = func() { _ = os.Rename(own, d.LockFile()) }

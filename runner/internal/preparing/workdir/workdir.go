@@ -22,6 +22,10 @@ type Dir struct {
 	Temporary bool     // to be removed at the end, unless it contains a state
 
 	running *os.File // flock held by the runner alone
+
+	// These are set only by [InPlace].
+	data  string
+	users *Shared
 }
 
 // At returns the layout of the working directory at path, without claiming it.
@@ -37,7 +41,7 @@ func (d *Dir) Called(call string) string { return filepath.Join(d.Path, runflag.
 func (d *Dir) GitLogin() string { return filepath.Join(d.Path, ".git-login") }
 
 // Data returns the runtime's data directory.
-func (d *Dir) Data() string { return filepath.Join(d.Path, ".terraform") }
+func (d *Dir) Data() string { return cmp.Or(d.data, filepath.Join(d.Path, ".terraform")) }
 
 // Configured returns the file in which init records the settings of the backend.
 func (d *Dir) Configured() string { return filepath.Join(d.Data(), "terraform.tfstate") }

@@ -161,7 +161,7 @@ func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step
 	if inSecrets && c.Planned != nil {
 		size = max(size, plannedSize(r.Dir.Plan()))
 	}
-	if savesAfterEach(c.Planned, size) && !backend.Configured(r.Dir.Configured()).SuffersFromWrites() {
+	if (c.Planned != nil || r.Steps.MayRestart()) && savesAfterEach(c.Planned, size) && !backend.Configured(r.Dir.Configured()).SuffersFromWrites() {
 		small := c
 		small.MaxPlanned = maxCheckpoints
 		if out, err := r.runSaving(ctx, small, 0, run); err != nil || !out.TooLarge() {

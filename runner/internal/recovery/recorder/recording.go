@@ -125,6 +125,7 @@ func (r *recording) start(ctx context.Context, c *step.Command) (end func(step.O
 	if c.Name == step.Apply {
 		r.run.Trusted = r.stateVersion(ctx)
 		r.run.Lineage = r.run.Trusted.Lineage
+		r.Saver.Lineage = r.run.Lineage
 		r.run.Inputs = r.Root.Digest(r.run.ID)
 		r.run.Files = r.Root.FilesDigest(r.run.ID)
 		r.readTriggers(ctx, c)

@@ -179,7 +179,7 @@ func (s *Search) planLookups(ctx context.Context, files map[string][]byte, moreE
 	_ = os.Remove(s.Dir.Plan()) // if this plan fails, an earlier one must not stand in for it
 	defer os.Remove(s.Dir.Plan())
 	// Without the lock, the plan can be killed at its time limit.
-	args := append(runtime.Args{Parallelism: s.Steps.Args.Parallelism}.Plan(s.Dir.Plan(), false), "-lock=false")
+	args := append(runtime.Args{Parallelism: s.Steps.Args.Parallelism, Variables: s.Steps.Args.Variables}.Plan(s.Dir.Plan(), false), "-lock=false")
 	err = s.Runtime.Read(ctx, step.Reading{Name: step.Lookup, Args: args, Env: env, Limit: commandTime, MayFail: true}, func(out io.Reader) error {
 		found = readLookups(out)
 		return nil // the saved plan shows how far it got

@@ -69,7 +69,7 @@ func (s *Search) runLists(ctx context.Context, lists map[string]list, answers ma
 		return nil, err
 	}
 	defer remove()
-	err = s.Runtime.Read(ctx, step.Reading{Name: step.Query, Args: []string{"query", "-json"}, Limit: commandTime}, func(out io.Reader) (err error) {
+	err = s.Runtime.Read(ctx, step.Reading{Name: step.Query, Args: append([]string{"query", "-json"}, s.Steps.Args.Variables...), Limit: commandTime}, func(out io.Reader) (err error) {
 		settled, err = readLists(out, lists, answers)
 		return err
 	})

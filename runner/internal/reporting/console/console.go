@@ -3,6 +3,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"log/slog"
@@ -22,6 +23,8 @@ type Console struct {
 	*slog.Logger
 	Secrets  *redact.Redactor
 	Terminal bool
+	// Stdout and Stderr, unless they are nil, get what the runtime says, apart from the runner's own messages.
+	Stdout, Stderr io.Writer
 
 	out    io.Writer
 	events *queue // nil if no events are wanted
@@ -36,19 +39,25 @@ func New(out io.Writer, terminal bool, log slog.Handler) *Console {
 }
 
 // Print prints text permanently.
-func (c *Console) Print(text string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.clear()
-	fmt.Fprintln(c.out, c.Safe(text))
+func (c *Console) Print(text string) { c.print(nil, c.Safe(text)) }
+
+// Relay prints what the runtime says. The argument isError is true if the runtime has it on standard error.
+func (c *Console) Relay(text string, isError bool) {
+	if isError {
+		c.print(c.Stderr, c.Safe(text))
+	} else {
+		c.print(c.Stdout, c.Safe(text))
+	}
 }
 
 // PrintDiff prints a diff that has been through [Console.Safe], in colour on a terminal.
-func (c *Console) PrintDiff(diff string) {
+func (c *Console) PrintDiff(diff string) { c.print(c.Stdout, "\n"+review.Text(diff, c.Terminal)) }
+
+func (c *Console) print(to io.Writer, text string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.clear()
-	fmt.Fprintln(c.out, "\n"+review.Text(diff, c.Terminal))
+	fmt.Fprintln(cmp.Or(to, c.out), text)
 }
 
 // Safe removes secrets and terminal control characters from text. It looks for secrets both before

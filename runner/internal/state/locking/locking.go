@@ -38,6 +38,8 @@ type Tracker struct {
 	host    string
 	pods    lock.Pods // nil unless the run may read the pods of its namespace
 
+	sharesPod bool // see [Pod.Shared]
+
 	stale  string       // ID of the dead holder's lock that the run releases first
 	unlock *lock.Unlock // the outcome of releasing the stale lock; nil until it is known
 	holder lock.Info    // who was last seen to hold the lock

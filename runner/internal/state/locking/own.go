@@ -59,6 +59,9 @@ func (t *Tracker) holdsOwn() bool {
 	return t.child.lock != "" && !t.released && t.holder.ID == t.child.lock
 }
 
+// MayBeHeld notes that a runtime which the tracker has not followed may have left its lock.
+func (t *Tracker) MayBeHeld() { t.maybeHeld = true }
+
 // mayHaveLeft reports whether a lock of this run may outlast it.
 func (t *Tracker) mayHaveLeft() bool { return t.holdsOwn() || t.maybeHeld || t.child.leftUnseen() }
 

@@ -58,7 +58,7 @@ func (p *Proxy) Enter(ctx context.Context) error {
 		return t.failed(step.Init, err)
 	}
 	if t.isStale(holder) {
-		p.dead = append(strings.Fields(holder.Info), holder.Host())
+		p.dead = slices.Compact(append(strings.Fields(holder.Info), holder.Host()))
 	} else if t.stale != "" {
 		t.unlocked(backend.Compare(holder, t.stale))
 	}
@@ -76,14 +76,22 @@ func (p *Proxy) Enter(ctx context.Context) error {
 	return t.failed(step.Init, err)
 }
 
+// HasDead reports whether a dead host may still hold the real lock.
+func (p *Proxy) HasDead() bool { return len(p.dead) > 0 }
+
 // ForceUnlock releases the real lock after init, if a dead host holds it.
 func (p *Proxy) ForceUnlock(ctx context.Context) error {
-	if len(p.dead) == 0 {
+	if !p.HasDead() {
 		return nil
 	}
 	holder, err := p.realHolder(ctx)
 	if err != nil {
 		return p.behind.failed(step.ForceUnlock, err)
+	}
+	// This pod lives, so the lock stays. The Lease stays too, for the pod that comes after it.
+	if t := p.OfLease; t.sharesPod && holder.Host() == t.host {
+		p.dead = []string{t.host}
+		return nil
 	}
 	if holder.Host() != "" && slices.Contains(p.dead, holder.Host()) {
 		p.behind.stale = holder.ID
@@ -131,7 +139,7 @@ func (p *Proxy) probe(ctx context.Context) (lock.Unlock, error) {
 // Leave releases the Lease, unless the real lock may be held by this run or a dead one.
 func (p *Proxy) Leave(ctx context.Context) {
 	t := p.behind
-	if p.id == "" || len(p.dead) > 0 || t.mayHaveLeft() {
+	if p.id == "" || p.HasDead() || t.mayHaveLeft() {
 		return
 	}
 	ctx, cancel := timeout.AfterStep(ctx, t.steps.Stop)

@@ -13,6 +13,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -35,6 +36,10 @@ type Pod struct {
 	Name string
 	// Alone is true if the runner is PID 1 of the pod's only container. Every earlier process on this host has ended then.
 	Alone bool
+	// Shared is true if several commands of the pod work on the state, and take turns by a flock, which this run holds.
+	// The Leases of an earlier one are then free to take. A state lock of this pod is not: it may be that of a command
+	// that takes no turn, such as the runtime's import.
+	Shared bool
 }
 
 // Turn lets only one run with --unlock-stale work on a state at a time, as a launcher does for its Jobs. A Lease, the
@@ -52,7 +57,7 @@ type Turn struct {
 
 // NewTurn returns the Turn of a run. The tracker is the one that follows the run's lock.
 func NewTurn(namespace Namespace, pod Pod, tracker *Tracker) *Turn {
-	tracker.pods = namespace.Phase
+	tracker.pods, tracker.sharesPod = namespace.Phase, pod.Shared
 	return &Turn{namespace: namespace, tracker: tracker, pod: pod, run: tfstate.NewUUID()}
 }
 
@@ -134,12 +139,12 @@ func (t *Turn) look(ctx context.Context) (stored podlease.Stored, seen others, e
 
 // phase returns the phase of the pod in which another run was working. That may be this run's own pod, after a restart
 // of its container, and the pod's real phase then says nothing about the other run. The other run counts as ended only
-// if [Pod.Alone] proves it.
+// if [Pod.Alone] or [Pod.Shared] proves it.
 func (t *Turn) phase(ctx context.Context, pod string) (lock.PodPhase, error) {
 	switch {
 	case pod != t.pod.Name:
 		return t.namespace.Phase(ctx, pod)
-	case t.pod.Alone:
+	case t.pod.Alone || t.pod.Shared:
 		return lock.PodFailed, nil
 	}
 	return lock.PodRunning, nil
@@ -149,6 +154,12 @@ func (t *Turn) phase(ctx context.Context, pod string) (lock.PodPhase, error) {
 func (t *Turn) handDown(found lock.Finding) {
 	t.tracker.saw(nil)
 	if found.Verdict != lock.Stale {
+		return
+	}
+	if holder := found.Lock.Info; t.pod.Shared && holder.Host() == t.pod.Name {
+		if holder.Operation == naming.OperationProxy {
+			t.tracker.stale = found.Lock.ID()
+		}
 		return
 	}
 	log := t.tracker.steps.Console

@@ -46,6 +46,9 @@ type Places struct {
 	Destinations []Destination
 	// Lasting is true if this machine's home and temporary directories outlive the run.
 	Lasting bool
+	// SharesRoot is true if the root module's folder is the user's own. An errored.tfstate there may then be an old one,
+	// or that of another workspace. It also stays where it is until it has been pushed, as the user expects.
+	SharesRoot bool
 	// Fault returns an error of the backend's disk, if the runner can see that. It may be nil.
 	Fault func() error
 	// Earlier has the paths of the state files that earlier runs could not save. Handled, if not nil, is called for
@@ -84,6 +87,10 @@ type Saver struct {
 	dir   *workdir.Dir
 
 	rescuing step.Outcome // the outcome of the command whose state is being rescued, or zero
+	// Lineage is that of the state before the last apply, if it is known.
+	Lineage string
+	// foreign is true if the errored.tfstate in the root module's folder is not known to be that of the last command.
+	foreign bool
 }
 
 // New returns a saver for the runtime that works in dir.
@@ -98,6 +105,10 @@ func (s *Saver) Save(ctx context.Context, o step.Outcome) (where result.State) {
 	var err error
 	if data == nil {
 		data, err = os.ReadFile(s.dir.Errored())
+	}
+	s.foreign = s.SharesRoot && (o.Output.State != nil || !s.isOwn(ctx, o, data))
+	if s.foreign {
+		data, err = o.Output.State, nil
 	}
 	switch state, ok := tfstate.Parse(data); {
 	case ok:
@@ -121,6 +132,19 @@ func (s *Saver) Save(ctx context.Context, o step.Outcome) (where result.State) {
 		}
 	}
 	return where
+}
+
+// isOwn reports whether the content of an errored.tfstate is the state that a command could not save.
+func (s *Saver) isOwn(ctx context.Context, o step.Outcome, data []byte) bool {
+	state, ok := tfstate.Parse(data)
+	if !ok || o.Class != runtime.FailureStateWrite {
+		return false
+	}
+	if s.Lineage == "" { // a checkpoint may have written the first state
+		stored, _ := tfstate.Parse(s.pull(ctx))
+		s.Lineage = stored.Lineage
+	}
+	return state.Lineage == s.Lineage && s.Lineage != ""
 }
 
 // noteLost records that a state is lost, with everything that the command changed.
@@ -214,6 +238,9 @@ func (s *Saver) store(ctx context.Context, state tfstate.File) (result.Saved, st
 // keepSomewhere stores the state where the next run in this working directory finds it, or else
 // wherever there is room, and records the location in the result.
 func (s *Saver) keepSomewhere(state tfstate.File) (where string) {
+	if s.SharesRoot && !s.foreign {
+		return s.dir.Errored()
+	}
 	ownFolder := func() (string, error) { return s.dir.Path, nil }
 	for _, folder := range []func() (string, error){ownFolder, homeFolder, temporaryFolder} {
 		dir, err := folder()
@@ -250,6 +277,9 @@ func temporaryFolder() (string, error) {
 
 // removeErrored removes the runtime's own copy of a state that is stored elsewhere now.
 func (s *Saver) removeErrored() {
+	if s.foreign {
+		return
+	}
 	if err := os.Remove(s.dir.Errored()); err != nil && !os.IsNotExist(err) {
 		s.steps.Console.Warn("the copy of a state that has since been saved could not be removed", "error", err)
 	}

@@ -1,0 +1,118 @@
+// Package invocation reads a command line of the runtime, which is the program terraform or tofu.
+//
+// It understands only what the runner can repeat faithfully in commands of its own. Anything else is an error, so that
+// the caller can leave the command to the runtime, and no argument is ever dropped.
+package invocation
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/captf/captf-runner/internal/options/passenv"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// The starts of the arguments in [Invocation.Variables].
+const (
+	Var     = "-var="
+	VarFile = "-var-file="
+)
+
+// Invocation is what a command line asks the runtime to do.
+type Invocation struct {
+	// Op is plan, apply or destroy, which includes apply -destroy. It is empty for every other command, and for -help.
+	Op  naming.Op
+	Dir string // the value of -chdir
+
+	Variables   []string // each -var and -var-file as one argument, in their order
+	Scope       naming.Scope
+	Parallelism int
+	LockTimeout time.Duration
+	JSON        bool
+
+	DetailedExitCode bool
+	Out              string // the file in which a plan is saved
+	SavedPlan        string // the file that an apply applies
+}
+
+// plainWords matches a value of TF_CLI_ARGS that the runtimes split as [passenv.ShellWords] does. They treat the other
+// characters of a shell, empty words and most backslashes in ways of their own.
+var plainWords = lazyregexp.New(`^([^\\'";&|<>()\x60]|\\["' ]|'[^']+'|"([^"\\\x60]|\\")+")*$`)
+
+// Parse reads the arguments after the program's name. getenv gives it TF_CLI_ARGS and TF_CLI_ARGS_<command>. The error
+// says what was not understood, and quotes no value of a variable. Op and Dir are set even then.
+func Parse(args []string, getenv func(string) string) (in Invocation, _ error) {
+	if len(args) > 0 && strings.HasPrefix(args[0], "-chdir=") {
+		in.Dir, args = strings.TrimPrefix(args[0], "-chdir="), args[1:]
+	}
+	if len(args) == 0 || !slices.Contains([]naming.Op{naming.Plan, naming.Apply, naming.Destroy}, naming.Op(args[0])) {
+		return in, nil
+	}
+	in.Op, args = naming.Op(args[0]), args[1:]
+	for _, name := range []string{"TF_CLI_ARGS", "TF_CLI_ARGS_" + string(in.Op)} { // the runtimes put each in front
+		if !plainWords().MatchString(getenv(name)) {
+			return in, fmt.Errorf("%s has special characters", name)
+		}
+		args = slices.Concat(passenv.ShellWords(getenv(name)), args)
+	}
+	err := in.readFlags(args)
+	if errors.Is(err, flag.ErrHelp) {
+		return Invocation{}, nil
+	}
+	return in, err
+}
+
+func (in *Invocation) readFlags(args []string) error {
+	f := flag.NewFlagSet("", flag.ContinueOnError)
+	f.SetOutput(io.Discard)
+	list := func(name, prefix string, to *[]string) {
+		f.Func(name, "", func(value string) error { *to = append(*to, prefix+value); return nil })
+	}
+	list("var", Var, &in.Variables)
+	list("var-file", VarFile, &in.Variables)
+	list("target", "", &in.Scope.Targets)
+	list("replace", "", &in.Scope.Replace)
+	f.IntVar(&in.Parallelism, "parallelism", 10, "")
+	f.DurationVar(&in.LockTimeout, "lock-timeout", 0, "")
+	f.BoolVar(&in.JSON, "json", false, "")
+	locks, refreshes, isApproved := f.Bool("lock", true, ""), f.Bool("refresh", true, ""), f.Bool("auto-approve", false, "")
+	for _, name := range []string{"input", "no-color", "compact-warnings", "concise"} { // they change only the looks
+		f.Bool(name, false, "")
+	}
+	destroys := &in.Scope.Destroy
+	switch in.Op {
+	case naming.Plan:
+		f.BoolVar(&in.DetailedExitCode, "detailed-exitcode", false, "")
+		f.StringVar(&in.Out, "out", "", "")
+		f.BoolVar(destroys, "destroy", false, "")
+	case naming.Apply:
+		destroys = f.Bool("destroy", false, "")
+	}
+	err := f.Parse(args)
+	in.Scope.SkipRefresh = !*refreshes
+	choosesChanges := *destroys || in.Scope.SkipRefresh || len(in.Scope.Targets)+len(in.Scope.Replace) > 0
+	switch {
+	case err != nil:
+		return err
+	case !*locks:
+		return errors.New("it has -lock=false")
+	case in.Parallelism < 1:
+		return errors.New("its -parallelism is below 1")
+	case f.NArg() == 1 && f.Arg(0) != "" && in.Op == naming.Apply && !choosesChanges:
+		in.SavedPlan = f.Arg(0)
+	case f.NArg() > 0:
+		return errors.New("it has an argument that does not fit its flags")
+	case in.Op == naming.Plan:
+	case !*isApproved:
+		return errors.New("it has neither -auto-approve nor a plan file")
+	case *destroys:
+		in.Op = naming.Destroy
+	}
+	return nil
+}

@@ -1,0 +1,132 @@
+package runner
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/captf/captf-runner/internal/options/invocation"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
+	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/pod"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// RunInPlace does what the runtime o.Bin would do with the arguments of a plan, an apply or a destroy, so that the next
+// pod can finish it after a kill. It is what captf-runner wrap does for each such command of a script. It works in the
+// process's directory, which the caller has initialised, with the caller's backend, workspace and environment. If it
+// cannot protect the command, it warns, and runs that as it is.
+//
+// o.Workdir is a directory that all commands of the pod share. Apart from that, only the options for which
+// captf-runner wrap has flags count. The log goes to stderr, and not to host.Log.
+//
+// The first result is the exit code that the runtime would have. The second is the one that [Run] would have.
+func RunInPlace(ctx context.Context, o Options, host Host, args []string, stderr io.Writer) (exit, code int) {
+	given, err := invocation.Parse(args, func(name string) string { return input.Getenv(host.Environ, name) })
+	caller := &step.Caller{Command: slices.Concat(o.Bin, args), Environ: host.Environ, Out: host.Out, Err: stderr}
+	o.inPlace, o.Op, o.Scope, o.LockTimeout = true, given.Op, given.Scope, given.LockTimeout
+	messages := &console.Rewording{To: stderr}
+	host.Out, host.Log = messages, slog.New(slog.NewTextHandler(messages, nil))
+	p := &inPlace{setup: newSetup(ctx, o, host, pod.Self()), given: given, caller: caller, messages: messages}
+	p.steps.Caller = caller
+	defer p.close()
+	return p.run(ctx, err)
+}
+
+// StopTimeoutOfPod returns the stop timeout that fits the grace period of the pod in which this process runs.
+func StopTimeoutOfPod(ctx context.Context) (time.Duration, error) {
+	process := pod.Self()
+	cluster, err := kubernetes.Open(backend.InCluster(process.Namespace(), "none"), "")
+	if err != nil {
+		return 0, err
+	}
+	own, err := process.Find(ctx, cluster)
+	if err != nil {
+		return 0, err
+	}
+	return own.StopTimeout(), nil
+}
+
+// inPlace is a run of [RunInPlace].
+type inPlace struct {
+	*setup
+	given    invocation.Invocation
+	caller   *step.Caller
+	messages *console.Rewording // gets all that the runner itself says
+
+	users workdir.Shared      // the flock on the root module's folder
+	left  operation.Leftovers // set by enter
+	exit  int                 // the exit code of the caller's own command, if that has run
+}
+
+// run takes the steps of a run in place, which inplace_steps.go has in the same order. misread is the error of the
+// command line, or nil.
+func (p *inPlace) run(ctx context.Context, misread error) (exit, code int) {
+	p.users = workdir.Shared{Log: p.steps.Console.Logger, Stop: p.steps.Stop}
+	defer p.users.Close()
+	err := misread
+	if err == nil {
+		err = inOrder(ctx,
+			p.prepare, // 1. the state that the caller has initialised, and its root module
+			p.enter,   // 2. the turn on that state, and what earlier applies have left
+		)
+	}
+	stepsAside := err != nil && !endsCommand(err) && p.steps.Stop.Cause() == nil
+	if err == nil {
+		err = p.operate(ctx) // 3. force-unlock, the recovery and the command
+	}
+	if p.operation != nil {
+		p.leave(ctx)
+	}
+	if stepsAside {
+		err = p.stepAside(err)
+	}
+	return p.conclude(err) // 4. the exit codes
+}
+
+// endsCommand reports whether a failure before the first command must not be left to the bare runtime. That would work
+// beside another pod, erase a damaged state, or create the objects of an unreadable journal again.
+func endsCommand(err error) bool {
+	return slices.Contains([]result.Reason{result.ReasonLocked, result.ReasonStateDamaged, result.ReasonStateTooLarge, result.ReasonRecovery}, failure.ReasonOf(err))
+}
+
+// stepAside runs the caller's command without protection.
+func (p *inPlace) stepAside(why error) (err error) {
+	p.steps.Console.Warn("this command runs without recovery", "because", why)
+	_ = p.users.Join(p.path("")) // the runtime reports a folder that cannot be read
+	p.exit, err = p.caller.RunAsGiven(p.steps.Stop)
+	return err
+}
+
+// conclude prints the run's error, and returns the results of [RunInPlace].
+func (p *inPlace) conclude(err error) (exit, code int) {
+	leftLock := ""
+	if p.operation != nil {
+		leftLock = p.operation.Locks.Left()
+	}
+	if failure.ReasonOf(err) == result.ReasonLocked { // callers retry by these words of the runtime
+		fmt.Fprintln(p.messages, "Error: Error acquiring the state lock")
+	}
+	err = p.steps.Report.End(err, "", leftLock)
+	res, _ := p.steps.Report.Finish() // there is no result file
+	switch {
+	case err != nil:
+		fmt.Fprintf(p.messages, "captf-runner: %v\n", err)
+		return result.ExitFailed, res.ExitCode()
+	case p.exit < 0: // the runtime was killed
+		return result.ExitFailed, result.ExitRetry
+	case p.exit == 2 && p.given.Op == naming.Plan: // the plan has changes
+		return p.exit, result.ExitDone
+	}
+	return p.exit, min(p.exit, result.ExitFailed)
+}

@@ -1,0 +1,40 @@
+package runner
+
+import (
+	"strings"
+
+	"github.com/captf/captf-runner/internal/text/shell"
+)
+
+// inPlaceWords returns the words to replace in the messages of a run in place. Those messages are written for
+// captf-runner run, whose flags and operations the caller of a runtime does not have. program is the runtime's name,
+// and journal has the flags by which captf state recover finds the state's journal.
+//
+// TestAdviceInPlace fails for a message that needs another row.
+func inPlaceWords(program string, journal []string) *strings.Replacer {
+	recoverCommand := "captf state recover " + shell.Join(journal...)
+	return strings.NewReplacer(
+		" --replace", " -replace",
+		" --target", " -target",
+		" --refresh", " -refresh",
+		" --lock-timeout", " -lock-timeout",
+		" --backend-config or CAPTF_BACKEND_CONFIG", " the backend's settings",
+		" --backend-config", " the backend",
+		"--var-file: ", "-var-file: ",
+		"--var: ", "-var: ",
+		", or name another directory with --workdir", "",
+		", or name a directory on another one with --workdir", "",
+		"captf launch exec STACK --", program,
+		"the command untaint with exec", program+" untaint",
+		"with exec untaint", "with "+program+" untaint",
+		"the operation refresh", program+" apply -refresh-only",
+		"or the operation recover", "or a plan with -out",
+		"destroy or recover looks", "destroy or plan with -out looks",
+		"unless the launch was cancelled, ", "",
+		", or approve another plan that has changes", "",
+		"restore a backup with the operation restore, which keeps the damaged bytes",
+		"run captf-runner run --op recover --unlock-stale on this state, which mends it if a killed apply has torn it",
+		"captf doctor STACK", recoverCommand,
+		"`captf state recover`", "`"+recoverCommand+"`",
+	)
+}
