@@ -32,12 +32,16 @@ import (
 //
 // The first result is the exit code that the runtime would have. The second is the one that [Run] would have.
 func RunInPlace(ctx context.Context, o Options, host Host, args []string, stderr io.Writer) (exit, code int) {
+	return runInPlace(ctx, o, host, args, stderr, pod.Self())
+}
+
+func runInPlace(ctx context.Context, o Options, host Host, args []string, stderr io.Writer, process pod.Process) (exit, code int) {
 	given, err := invocation.Parse(args, func(name string) string { return input.Getenv(host.Environ, name) })
 	caller := &step.Caller{Command: slices.Concat(o.Bin, args), Environ: host.Environ, Out: host.Out, Err: stderr}
 	o.inPlace, o.Op, o.Scope, o.LockTimeout = true, given.Op, given.Scope, given.LockTimeout
 	messages := &console.Rewording{To: stderr}
 	host.Out, host.Log = messages, slog.New(slog.NewTextHandler(messages, nil))
-	p := &inPlace{setup: newSetup(ctx, o, host, pod.Self()), given: given, caller: caller, messages: messages}
+	p := &inPlace{setup: newSetup(ctx, o, host, process), given: given, caller: caller, messages: messages}
 	p.steps.Caller = caller
 	defer p.close()
 	return p.run(ctx, err)

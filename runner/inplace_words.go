@@ -30,6 +30,7 @@ func inPlaceWords(program string, journal []string) *strings.Replacer {
 		"the operation refresh", program+" apply -refresh-only",
 		"or the operation recover", "or a plan with -out",
 		"destroy or recover looks", "destroy or plan with -out looks",
+		": releasing its lock first", "", // not every command does
 		"unless the launch was cancelled, ", "",
 		", or approve another plan that has changes", "",
 		"restore a backup with the operation restore, which keeps the damaged bytes",

@@ -86,6 +86,18 @@ func TestProfiles(t *testing.T) {
 	}
 }
 
+func TestProfileOfAScript(t *testing.T) {
+	run, script := profileOf(Options{Op: naming.Apply}, []string{"TF_LOG=debug"}, 7), profileOf(Options{Op: naming.Apply, inPlace: true}, nil, 7)
+	if run.sharesPod || run.printsPlans || run.leavesLog || !script.sharesPod || !script.printsPlans || !script.keepsAsking {
+		t.Errorf("run has %+v, and a script %+v", run, script)
+	}
+	for pair, want := range map[string]bool{"TF_LOG=info": true, "TF_LOG_PATH=log": true, "TF_LOG_PROVIDER=off": true, "TF_LOG=": false, "TF_VAR_log=1": false} {
+		if got := profileOf(Options{inPlace: true}, []string{pair}, 7).leavesLog; got != want {
+			t.Errorf("with %s the log is the script's: %t", pair, got)
+		}
+	}
+}
+
 func TestDestroyOfCAPTFDoesNotKeepAsking(t *testing.T) {
 	if profileOf(Options{Op: naming.Destroy, Dialect: result.CAPTF}, nil, 1).keepsAsking {
 		t.Error("the object's deletion would get stuck")

@@ -28,6 +28,8 @@ finish() {
 rm -rf .tools/layout
 scripts/cluster.sh packages # the stock images get this machine's jq
 scripts/images.sh all .tools/layout
+# Only a test of full-only.txt needs this one.
+[ -n "$skip_cluster" ] || .tools/bin/image --stages dist/stock -f e2e/cluster/testdata/theirs/Dockerfile -t localhost/theirs:dev -o .tools/layout .
 scripts/docker.sh packages
 # These need the packages, but no cluster, and mostly wait. Their failure must not hide the results of the cluster's tests.
 pipelines=0

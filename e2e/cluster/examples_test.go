@@ -22,7 +22,9 @@ import (
 func TestExamples(t *testing.T) {
 	t.Parallel()
 	s := newSubject(t, "opentofu")
-	s.kubectl(t, "apply", "-f", deploy(t, "examples"))
+	for _, name := range []string{"root", "apply", "backend-flags", "drift-cronjob"} { // TestWrapExample has wrap.yaml
+		s.kubectl(t, "apply", "-f", deploy(t, "examples", name+".yaml"))
+	}
 	for _, name := range []string{"apply", "backend-flags"} {
 		if e := s.succeeds(t, exampleJob(t, name)); !cmp.Equal(e.result.Changes, &result.Changes{Add: 1, OutputChanges: 1}) {
 			t.Errorf("%s ended so: %s", name, e)

@@ -195,14 +195,20 @@ func (s *subject) awaitReceipt(t *testing.T) (uid string) {
 // Deployment must still be the one with this UID.
 func (s *subject) wantRollout(t *testing.T, uid string) {
 	t.Helper()
+	s.wantRolloutIn(t, "demo", uid)
+}
+
+// wantRolloutIn is wantRollout for the state that these arguments of captf name.
+func (s *subject) wantRolloutIn(t *testing.T, state, uid string) {
+	t.Helper()
 	made := strings.Fields(s.kubectl(t, "get", "deployments,secrets", "-l", "planned", "-o", "jsonpath={.items[*].metadata.uid}"))
 	if len(made) != 2 || !slices.Contains(made, uid) {
 		t.Errorf("the objects %v exist, want the Deployment %s and one Secret\n%s", made, uid, s.logs(t))
 	}
 	for _, uid := range made {
-		s.captfSays(t, "state pull demo", uid)
+		s.captfSays(t, "state pull "+state, uid)
 	}
-	s.captfSays(t, "lock show demo", "Free")
+	s.captfSays(t, "lock show "+state, "Free")
 }
 
 func wantReleased(t *testing.T, e ending) {

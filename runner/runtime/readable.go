@@ -45,7 +45,7 @@ func (r *readable) take(line string) bool {
 	switch {
 	case strings.HasPrefix(line, "Error: "), strings.HasPrefix(line, "Warning: "):
 		r.enter(inDiagnostic)
-	case strings.HasPrefix(line, "Saved the plan to: "):
+	case strings.HasPrefix(line, "Saved the plan to:"): // a long path is on the next line
 		r.enter(inAdvice)
 	case strings.HasPrefix(line, "Releasing state lock."):
 		return false

@@ -18,7 +18,7 @@ func TestValuesStayInTheDiff(t *testing.T) {
 		}
 		var diff, told []string
 		r := &readable{diff: func(line string) { diff = append(diff, line) }, event: func(e Event) { told = append(told, e.Text()) }}
-		for _, line := range slices.Concat(want, []string{"Warning: w", "", "  on a.tf line 2, in b:", "    │ var.a is 1", "", "one", "two", "────", "Saved the plan to: p", "    apply p"}) {
+		for _, line := range slices.Concat(want, []string{"Warning: w", "", "  on a.tf line 2, in b:", "    │ var.a is 1", "", "one", "two", "────", "Saved the plan to:", "a/long/path", "    apply p"}) {
 			if !r.take(line) {
 				t.Fatalf("%q is left to the log", line)
 			}

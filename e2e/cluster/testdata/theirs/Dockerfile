@@ -1,0 +1,8 @@
+# An image as a user may have it: a distribution and OpenTofu, with nothing of this project.
+FROM ghcr.io/opentofu/opentofu:1.12.6-minimal AS runtime
+FROM debian:13-slim AS distribution
+
+FROM scratch
+COPY --from=distribution / /
+COPY --from=runtime /usr/local/bin/tofu /usr/local/bin/tofu
+ENV PATH=/usr/local/bin:/usr/bin:/bin

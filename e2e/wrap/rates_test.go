@@ -1,0 +1,225 @@
+//go:build privileged && torture
+
+package wrap
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"slices"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// clusterUnit is a module for the real kubernetes provider. The server picks the names of its ConfigMaps, so a repeated
+// create leaves a second object. The second day updates three objects, and replaces one.
+const clusterUnit = `
+variable "namespace" {}
+variable "api" {}
+variable "day" {}
+variable "name" { default = "app" }
+variable "upstream" { default = "none" }
+variable "size" { default = 0 }
+variable "content" {}
+provider "kubernetes" {
+  host     = var.api
+  insecure = true
+  token    = file("/var/run/secrets/kubernetes.io/serviceaccount/token")
+}
+resource "kubernetes_config_map_v1" "base" {
+  count = 2
+  metadata {
+    namespace     = var.namespace
+    generate_name = "${var.name}-base${count.index}-"
+    labels        = { day = var.day }
+  }
+  data = { content = var.content, size = var.size, upstream = var.upstream }
+}
+resource "kubernetes_secret_v1" "login" {
+  metadata {
+    namespace = var.namespace
+    name      = "${var.name}-login"
+    labels    = { day = var.day }
+  }
+  data       = { user = var.name }
+  depends_on = [kubernetes_config_map_v1.base]
+}
+resource "kubernetes_config_map_v1" "release" {
+  metadata {
+    namespace     = var.namespace
+    generate_name = "${var.name}-release${var.day}-"
+    labels        = { day = var.day }
+  }
+  data = { login = kubernetes_secret_v1.login.metadata[0].name }
+}
+output "id" { value = kubernetes_secret_v1.login.metadata[0].name }
+`
+
+// latency is how long each write of the provider takes, half before and half after the API server has it. Without that,
+// hardly any kill would hit a change.
+const latency = 300 * time.Millisecond
+
+// subject is a command whose rate is measured.
+type subject struct {
+	name           string
+	mustFinish     int // of its 24 kills
+	repo           func(trial int) map[string]string
+	apply, destroy func(trial int) string
+}
+
+func backendOf(trial int) string { return []string{"s3", "kubernetes"}[trial/2%2] }
+
+var subjects = []subject{
+	{
+		name: "terragrunt", mustFinish: 20,
+		repo:    func(int) map[string]string { return terragruntRepo(clusterUnit) },
+		apply:   func(int) string { return "exec terragrunt run --all apply" },
+		destroy: func(int) string { return "exec terragrunt run --all destroy" },
+	},
+	{
+		name:  "script",
+		repo:  func(trial int) map[string]string { return scriptRepo(backendOf(trial), clusterUnit) },
+		apply: func(trial int) string { return opening(backendOf(trial)) + planAndApply },
+		destroy: func(trial int) string {
+			return opening(backendOf(trial)) + "$TF destroy -auto-approve -var-file=prod.tfvars"
+		},
+	},
+}
+
+// newClusterSite returns a site whose account may also manage ConfigMaps, through a slow proxy.
+func newClusterSite(t *testing.T, runtime tools.Runtime, repo map[string]string) *site {
+	s := newSite(t, runtime, repo)
+	s.useMirror(tools.Providers(t))
+	s.grant("deployer", rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"configmaps", "secrets"}, Verbs: []string{"*"}})
+	forward := s.server.Forward(t)
+	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet {
+			forward.ServeHTTP(w, r)
+			return
+		}
+		time.Sleep(latency / 2)
+		answer := httptest.NewRecorder()
+		forward.ServeHTTP(answer, r)
+		time.Sleep(latency / 2)
+		w.Header().Set("Content-Type", answer.Header().Get("Content-Type"))
+		w.Header().Set("Content-Encoding", answer.Header().Get("Content-Encoding"))
+		w.WriteHeader(answer.Code)
+		_, _ = answer.Body.WriteTo(w)
+	}))
+	t.Cleanup(proxy.Close)
+	s.env = append(s.env, "TF_VAR_api="+proxy.URL, "TF_VAR_namespace="+s.namespace)
+	return s
+}
+
+// day is the first apply, the second, or the destroy.
+type day int
+
+func (c subject) start(s *site, trial int, d day) *pod {
+	s.env = append(s.env, fmt.Sprint("TF_VAR_day=", min(d, 2)))
+	if d == 3 {
+		return s.start(c.destroy(trial))
+	}
+	return s.start(c.apply(trial))
+}
+
+func (s *site) objects() (all []string) {
+	core, ours := s.client.CoreV1(), metav1.ListOptions{LabelSelector: "day"}
+	maps, err := core.ConfigMaps(s.namespace).List(s.Context(), ours)
+	s.check(err)
+	for _, m := range maps.Items {
+		all = append(all, fmt.Sprint(m.GenerateName, m.Labels, m.Data))
+	}
+	secrets, err := core.Secrets(s.namespace).List(s.Context(), ours)
+	s.check(err)
+	for _, secret := range secrets.Items {
+		all = append(all, fmt.Sprint(secret.Name, secret.Labels, secret.Data))
+	}
+	return slices.Sorted(slices.Values(all))
+}
+
+var changeBegins = regexp.MustCompile(`: (Creating|Modifying|Destroying)\.\.\.`)
+
+func (p *pod) changesBegun() int { return len(changeBegins.FindAllString(p.String(), -1)) }
+
+// TestRates disturbs each command at random moments, lets the next pod repeat it with wrap's defaults, and compares
+// the objects with those of the bare, undisturbed command. A moment is the start of a random change, plus up to twice
+// the time that a change takes.
+func TestRates(t *testing.T) {
+	for _, c := range subjects {
+		t.Run(c.name, func(t *testing.T) {
+			objects, changes := map[day][]string{}, map[day]int{}
+			bare := newClusterSite(t, tools.Runtimes(t)[0], c.repo(0))
+			bare.isBare = true
+			for d := day(1); d <= 3; d++ {
+				changes[d] = c.start(bare, 0, d).ends(0).changesBegun()
+				objects[d] = bare.objects()
+			}
+			var mu sync.Mutex
+			endings := map[string]int{}
+			t.Cleanup(func() {
+				t.Logf("%s: %v", c.name, endings)
+				if endings["killed, finished"]+endings["killed, asked"] == 24 && endings["killed, finished"] < c.mustFinish {
+					t.Errorf("want %d of 24 kills finished", c.mustFinish)
+				}
+			})
+			// Each trial takes a site through the three days, and disturbs each of them. A question ends it early, so
+			// the days that are left get a site of their own.
+			for trial := range 12 {
+				t.Run(fmt.Sprint(trial), func(t *testing.T) {
+					t.Parallel()
+					signal, how := syscall.SIGKILL, "killed"
+					if trial >= 8 {
+						signal, how = syscall.SIGTERM, "evicted"
+					}
+					random, runtime := rand.New(rand.NewPCG(123, uint64(trial))), tools.Runtimes(t)[trial%2]
+					var s *site
+					for d := day(1); d <= 3; d++ {
+						if s == nil {
+							s = newClusterSite(t, runtime, c.repo(trial))
+							if d > 1 {
+								c.start(s, trial, d-1).ends(0)
+							}
+						}
+						first, nth := c.start(s, trial, d), 1+random.IntN(changes[d])
+						first.await("the change", func() bool { return first.changesBegun() >= nth })
+						time.Sleep(time.Duration(random.Float64() * 2 * float64(latency)))
+						first.signal(signal)
+						if code := first.wait(); code == 0 {
+							t.Logf("day %d had ended before its signal", d)
+							d, s = d-1, nil
+							continue
+						} else if signal == syscall.SIGTERM && code != result.ExitRetry {
+							t.Errorf("exit %d after an eviction\n%s", code, first)
+						}
+						ending := "finished"
+						switch retry := c.start(s, trial, d); {
+						case retry.wait() == result.ExitPerson && signal == syscall.SIGKILL:
+							t.Logf("day %d asks:\n%s", d, &retry.stderr)
+							ending, s = "asked", nil
+						default:
+							retry.ends(0).isProtected()
+							wantSame(t, fmt.Sprintf("objects of day %d\n%s%s", d, first, retry), objects[d], s.objects())
+							s.wantNothingLeft()
+						}
+						if t.Failed() {
+							t.FailNow()
+						}
+						mu.Lock()
+						endings[how+", "+ending]++
+						mu.Unlock()
+					}
+				})
+			}
+		})
+	}
+}

@@ -1,0 +1,58 @@
+package runner
+
+import (
+	"go/scanner"
+	"go/token"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// TestAdviceInPlace reads every text of the parts that a run in place uses. Once it is reworded, it may name only the
+// flags of wrap and of captf state recover, and no operation or other command of captf.
+func TestAdviceInPlace(t *testing.T) {
+	foreign := regexp.MustCompile(`(^|[ \x60])--[a-z][a-z-]*|captf [a-z]+( [a-z]+)?|operation (recover|re\w+)|\bexec\b`)
+	allowed := regexp.MustCompile(`--(on-unknown|adopt-by-name|hide-var|unlock-stale|import|dismiss|suffix|force|wait)$|captf state recover`)
+	// These are for approvals, other operations, the relay, or flags that wrap does not have.
+	unreached := []string{
+		"operation/approval.go", "operation/restore.go", "operation/refusal.go", "operation/home.go", "operation/new.go", "operation/plan.go", "operation/exec.go",
+		"advice/overtaken.go", "rescue/earlier.go", "no place for it", "approve a new plan", "--force-unlock", "--rescue-dir", "--workdir", "--config", "--module",
+	}
+	words := inPlaceWords("tofu", []string{"--suffix", "s"})
+	for _, pattern := range []string{"recovery", "recovery/*", "operation", "step", "state/locking", "state/rescue", "reporting/failure", "reporting/console", "../../internal/text/advice"} {
+		files, _ := filepath.Glob("internal/" + pattern + "/*.go") // the patterns are valid
+		if len(files) == 0 {
+			t.Errorf("no package %s", pattern)
+		}
+		for _, file := range slices.DeleteFunc(files, func(file string) bool { return strings.HasSuffix(file, "_test.go") }) {
+			for _, text := range textsIn(t, file) {
+				isUnreached := func(part string) bool { return strings.Contains(file+text, part) }
+				for _, named := range foreign.FindAllString(words.Replace(text), -1) {
+					if strings.Contains(text, " ") && !allowed.MatchString(named) && !slices.ContainsFunc(unreached, isUnreached) {
+						t.Errorf("%s names %q: %s", file, named, text)
+					}
+				}
+			}
+		}
+	}
+}
+
+// textsIn returns the string literals of a Go file.
+func textsIn(t *testing.T, file string) (texts []string) {
+	source, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var s scanner.Scanner
+	s.Init(token.NewFileSet().AddFile(file, -1, len(source)), source, nil, 0)
+	for _, kind, literal := s.Scan(); kind != token.EOF; _, kind, literal = s.Scan() {
+		if text, err := strconv.Unquote(literal); kind == token.STRING && err == nil {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}
