@@ -194,11 +194,11 @@ func untrusted(o Observed) (state.Reason, bool) {
 
 // waitForBackoffOrLock returns the decision to wait if the backoff after a failure has not passed, or if the pass has
 // to wait for the state lock. Otherwise it returns nil. A person's answer to a question of the failed run ends the
-// backoff.
+// backoff, and so does a change to the object's spec, which may have corrected the cause.
 func waitForBackoffOrLock(o Observed) *Decision {
 	n, last := failures(o.ofDesired())
 	left := last.Add(Backoff(n)).Sub(o.Now)
-	if n > 0 && left > 0 && !o.isAnswered() {
+	if n > 0 && left > 0 && !o.isAnswered() && !o.lastFailure().predates(o.generation) {
 		return &Decision{
 			Action: Wait, Reason: ReasonBackingOff, After: left,
 			Message: fmt.Sprintf("%s failed %d times: next attempt in %s", o.Desired.Op, n, left.Round(time.Second)),

@@ -36,6 +36,8 @@ type Observed struct {
 	// WaitForForeignLock is true if no Job may start while someone other than the object's Jobs holds the state lock.
 	WaitForForeignLock bool
 
+	// generation is the object's metadata.generation, or 0.
+	generation int64
 	// recovered is true if a [Completer] desires a recovery, but there is nothing to recover, so that no Job is needed.
 	recovered bool
 	// misplaced is the object's state under another suffix, if it has none under its own.

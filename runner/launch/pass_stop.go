@@ -49,7 +49,7 @@ func (p *pass) supersede(ctx context.Context) error {
 	if p.schedule == nil || r.Finished || r.Owner.UID != p.ref.UID || w.job.Annotations[annotationSuperseded] != "" {
 		return nil
 	}
-	if !w.cannotStart(p.now().Sub(r.CreatedAt)) || !p.spec.newerThan(w.job) {
+	if !w.cannotStart(p.now().Sub(r.CreatedAt)) || !p.spec.newerThan(r) {
 		return nil
 	}
 	if err := p.read.RequireLive(); err != nil {
@@ -69,12 +69,9 @@ func (p *pass) supersede(ctx context.Context) error {
 
 // newerThan reports whether the spec has changed since the Job was created. Only the generation shows a
 // change to the pod's settings.
-func (r resolved) newerThan(job *batchv1.Job) bool {
-	generation, err := strconv.ParseInt(job.Annotations[annotationGeneration], 10, 64)
-	inputs := job.Annotations[AnnotationInputsHash] // a restore has none
-	hasNewGeneration := err == nil && generation < r.Schedule.generation
-	hasNewInputs := inputs != "" && inputs != r.inputsHash
-	return hasNewGeneration || hasNewInputs
+func (r resolved) newerThan(run *Run) bool {
+	hasNewInputs := run.InputsHash != "" && run.InputsHash != r.inputsHash // a restore has no hash
+	return run.predates(r.Schedule.generation) || hasNewInputs
 }
 
 // markGeneration records on a new Job what [resolved.newerThan] compares.

@@ -139,6 +139,7 @@ func (l *Launcher) passes(ctx context.Context, id naming.Object, spec resolved) 
 		p := l.newPass(id, spec.Owner, spec.Template, fixedFiles(spec.Files), read)
 		p.spec = spec
 		p.schedule = spec.nextStep
+		p.seen.generation = spec.Schedule.generation
 		p.seen.Disowning = !spec.Schedule.OnDelete.destroysAtOnce()
 		p.report.Booked = booked
 		return p

@@ -146,6 +146,25 @@ func TestRevertAfterBlockedApply(t *testing.T) {
 	m.comesTo(ReasonDone)
 }
 
+func TestRefusedApplyIsRetriedAtOnceForANewSpec(t *testing.T) {
+	refused := jobtest.End{Message: `{"version":1,"error":{"kind":"step","reason":"policy","step":"plan"}}`, Code: 1, Condition: batchv1.JobReasonPodFailurePolicy}
+	m := applied(t)
+	edit := func(inputs string) {
+		m.inputs(inputs)
+		m.spec.Schedule = Schedule{}.For(&metav1.ObjectMeta{Generation: m.spec.Schedule.generation + 1})
+	}
+	edit("b")
+	m.run(naming.Apply, refused)
+	m.comesTo(ReasonBackingOff)
+	edit("b")
+	m.run(naming.Apply, refused)
+	m.comesTo(ReasonBackingOff)
+	m.ahead = time.Hour
+	m.run(naming.Apply, refused)
+	edit("a") // the refusals have changed nothing, so no apply is due
+	m.comesTo(ReasonDone)
+}
+
 func TestRestoreAdoptsTheHashOfTheBackup(t *testing.T) {
 	for kept, want := range map[bool]string{true: "h2:1", false: PartialInputs} {
 		f, backup := restores(t)

@@ -36,6 +36,9 @@ type Record struct {
 	Module    string   `json:"module,omitempty"`
 	Folder    string   `json:"folder,omitempty"`
 
+	// Policy is the [Template.Policy] of the apply, for a [Completer]. A controller goes only by its current one.
+	Policy string `json:"policy,omitempty"`
+
 	// Providers has the versions that the apply used. It is empty if its runner did not report them.
 	Providers map[string]string `json:"providers,omitempty"`
 
@@ -118,7 +121,7 @@ func (t Template) record() *Record {
 	return &Record{
 		Image: t.Image, Runtime: t.Runtime, CLIConfig: t.CLIConfig, VarFiles: t.VarFiles, Vars: t.Vars, Root: t.Root, Module: t.Module,
 		RunnerImage: t.RunnerImage, PullPolicy: t.PullPolicy, PullSecrets: t.PullSecrets, Omitted: passenv.Variables(t.PassEnv),
-		Folder: t.Folder, Providers: t.Providers,
+		Folder: t.Folder, Providers: t.Providers, Policy: t.Policy,
 	}
 }
 

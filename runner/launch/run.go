@@ -46,6 +46,8 @@ type Run struct {
 
 	// copyUID is the UID of the Job in the API server if that Job is a copy, and otherwise empty.
 	copyUID types.UID
+	// generation is that of the object when the Job was created, or 0 if the Job does not say.
+	generation int64
 	// settled is true if the history shows a successful restore after this run, so that a state which the run could not
 	// save no longer matters.
 	settled bool
@@ -75,6 +77,9 @@ func (r Run) podRuns() bool {
 func (r Run) same(d Desired) bool {
 	return r.Op == d.Op && r.InputsHash == d.InputsHash && r.Tick == d.Tick && scopeMark(r.Scope) == scopeMark(d.Scope)
 }
+
+// predates reports whether the run's Job is known to be from an earlier generation of the object.
+func (r Run) predates(generation int64) bool { return r.generation > 0 && r.generation < generation }
 
 // ends reports whether the run is a destroy of everything.
 func (r Run) ends() bool { return r.Op == naming.Destroy && !r.Scope.Targeted() }

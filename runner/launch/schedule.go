@@ -221,10 +221,11 @@ func (s Schedule) afterReview(o Observed, planning Desired) Next {
 	}
 	run := newest(o.ofDesired())
 	switch {
+	// This comes first, because a policy may refuse a replacement that the recovery would spare.
+	case run != nil && run.result().AwaitsRecovery() && !recovery.done():
+		return Next{Desired: recovery.Desired}
 	case run == nil || run.verdict() != Succeeded:
 		return Next{Desired: o.Desired}
-	case run.result().AwaitsRecovery() && !recovery.done():
-		return Next{Desired: recovery.Desired}
 	}
 	plan := run.plan()
 	// the plan was approved by the hash that an older runner gave it

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -77,6 +78,7 @@ func runOf(o naming.Object, job *batchv1.Job) (Run, bool) {
 		LockVersion: job.Annotations[AnnotationLockVersion], StateVersion: job.Annotations[AnnotationStateVersion],
 		CreatedAt: job.CreationTimestamp.Time, Owner: ownerOf(job), ByCAPTF: byCAPTF(job),
 	}
+	r.generation, _ = strconv.ParseInt(job.Annotations[annotationGeneration], 10, 64) // 0 without the annotation
 	of, isCopy := store.OriginalOf(job)
 	if isCopy {
 		r.copyUID = job.UID

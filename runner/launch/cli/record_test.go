@@ -66,6 +66,19 @@ func TestRecoverDoesNotGuess(t *testing.T) {
 	term.must(0, "recover", "tc/prod", "--root", "/other", "--dry-run")
 }
 
+// An apply by hand makes a controller's record outdated, but does not replace it.
+func TestPolicyOfAControllerOutlastsAnApplyByHand(t *testing.T) {
+	t.Parallel()
+	term := setUp(t)
+	term.appliesElsewhere(launch.Template{Image: "one", RunnerImage: "one", Policy: "/check", KeepApplied: true})
+	term.must(0, "apply", "tc/prod", "--dry-run")
+	term.says(term.out, "--policy=/check")
+	term.applies("--image two", jobtest.Succeeded)
+	term.must(0, "apply", "tc/prod", "--image", "two", "--dry-run")
+	term.says(term.out, "--policy=/check")
+	term.says(term.err, "as in an earlier apply: --policy /check")
+}
+
 // plainObject is no launch.Completer.
 type plainObject struct {
 	id       naming.Object

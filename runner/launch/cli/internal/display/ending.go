@@ -25,6 +25,8 @@ type Ending struct {
 	StartProblem string
 	// OmittedFlags lists the flags that the last apply had and that this run lacks, such as --cli-config.
 	OmittedFlags []string
+	// RememberedPolicy is the run's policy if the command line has not named it.
+	RememberedPolicy string
 	// TakeFinalLine returns the last line of the runner's log, which sums up its failure, or "". After the call, that
 	// line is no longer printed as part of the log.
 	TakeFinalLine func() string
@@ -53,6 +55,11 @@ func (s *Screen) End(e Ending) {
 	if o.Result == nil && o.Verdict != launch.Succeeded && e.StartProblem != "" {
 		s.Say("what held it up: %s", e.StartProblem)
 	}
+	// A script that lacks its rules exits as one that refuses the plan, so the advice is given for both.
+	if e.RememberedPolicy != "" && (o.Reason == string(result.ReasonPolicy) || aboutPolicyFlag().MatchString(o.Message)) {
+		s.Say("the policy %s is that of the last apply: if this Job lacks its program or its rules, give the --image or the --job-patch that has them; "+
+			"--policy=none drops it", e.RememberedPolicy)
+	}
 	if o.Untouched && o.Verdict != launch.Succeeded {
 		s.Say("the state was not touched")
 	}
@@ -61,6 +68,9 @@ func (s *Screen) End(e Ending) {
 		s.printState(e, o.Result)
 	}
 }
+
+// aboutPolicyFlag matches the errors of a runner that cannot find the policy's program, or is too old to know the flag.
+var aboutPolicyFlag = lazyregexp.New(`--policy: |not defined: -policy`)
 
 // aboutDownload matches the errors of init about a provider or a module that it could not get.
 var aboutDownload = lazyregexp.New(`(?i)provider\s+packages|install\s+provider|download\s+module|module\s+not\s+found|registry`)

@@ -89,6 +89,7 @@ func withoutVoidHash(run launch.Run) launch.Run {
 func (f *follower) printEnd(run launch.Run) {
 	f.Screen.End(display.Ending{
 		Object: f.id, Run: run, StartProblem: f.startProblem, OmittedFlags: f.request.Object.OmittedFlags(), TakeFinalLine: f.log.takeFinalLine,
+		RememberedPolicy: f.request.Object.RememberedPolicy(),
 	})
 }
 

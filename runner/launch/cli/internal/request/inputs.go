@@ -39,6 +39,8 @@ type inputs struct {
 	cliConfig []byte
 	// namesSpot is true if the command line has --spot, also with the value false.
 	namesSpot bool
+	// dropsPolicy is true with --policy=none. remembersPolicy is true if Template.Policy is that of the last apply.
+	dropsPolicy, remembersPolicy bool
 	// usesRecord is false with --keep-root=false. Nothing is then taken from the record of the last apply.
 	usesRecord bool
 	// backend is the backend block in the folder of -f. It is nil if there is none, or if its type is kubernetes.
@@ -86,11 +88,18 @@ func recorded(r *launch.Record) inputs {
 // the image, the outputs, the credentials and the settings. The notes tell the user what was taken, and what could not
 // be.
 func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs, notes []string, err error) {
+	var taken []string
+	if in.remembersPolicy {
+		taken = append(taken, "--policy "+in.Policy)
+	}
 	if record == nil {
-		return in.withShell(nil)
+		in, notes, err = in.withShell(nil)
+		if in.remembersPolicy {
+			notes = append(notes, "as in an earlier apply: "+taken[0])
+		}
+		return in, notes, err
 	}
 	last := recorded(record)
-	taken := []string{}
 	if record.Killed && in.namesModuleImage(last) {
 		// The killed apply had other inputs than the recorded ones, so a recovery gets only the variables of its
 		// command line.

@@ -15,9 +15,11 @@ import (
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/internal/stored/requirement"
 	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -35,11 +37,14 @@ type Object struct {
 	lifts   types.UID          // with --require-approval=false: the UID of the requirement that a successful apply removes
 	note    func(string)       // prints a note about what Complete has taken from the last apply or the shell
 	check   func(inputs) error // validates the inputs once they have their defaults; nil for attach
+	// recordedPolicy returns the policy of the last recorded apply. It is nil for a run that no policy checks.
+	recordedPolicy func(last *launch.Record) (string, error)
 
 	// Complete sets the following fields.
 	before    *state.Summary
 	hasImage  bool
 	omitted   []string
+	policy    string   // the policy that was taken from the last apply
 	fromShell []string // the variables that have got their values from the shell
 }
 
@@ -58,7 +63,11 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 	if !o.given.usesRecord {
 		last = nil
 	}
-	in, notes, err := o.given.withDefaults(last, o.desired)
+	in, err := o.withPolicy(applied)
+	if err != nil {
+		return in.Template, nil, err
+	}
+	in, notes, err := in.withDefaults(last, o.desired)
 	if err == nil && o.check != nil {
 		err = o.check(in)
 	}
@@ -79,6 +88,9 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 	}
 	in.Adjust = o.mark
 	o.before = now
+	if in.remembersPolicy {
+		o.policy = in.Policy
+	}
 	o.hasImage = in.Image != ""
 	if last == nil {
 		in = in.keepingOutputs(now)
@@ -87,6 +99,23 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 		o.note(note)
 	}
 	return in.job()
+}
+
+// withPolicy returns the inputs of the command line, with the policy that the run gets.
+func (o *Object) withPolicy(last *launch.Record) (inputs, error) {
+	in := o.given
+	if o.recordedPolicy == nil {
+		return in, nil
+	}
+	recorded, err := o.recordedPolicy(last)
+	if err != nil {
+		return in, err
+	}
+	note, err := in.takePolicy(recorded)
+	if note != "" {
+		o.note(note)
+	}
+	return in, err
 }
 
 func (o *Object) mark(job *batchv1.Job) {
@@ -101,6 +130,9 @@ func (o *Object) Before() *state.Summary { return o.before }
 
 // OmittedFlags returns the flags that the last apply had, and that the Job lacks.
 func (o *Object) OmittedFlags() []string { return o.omitted }
+
+// RememberedPolicy returns the Job's policy if it was taken from the last apply, and otherwise "".
+func (o *Object) RememberedPolicy() string { return o.policy }
 
 // Cluster returns the value of --cluster-name.
 func (o *Object) Cluster() string { return o.cluster }
@@ -127,6 +159,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 		return nil, err
 	}
 	given.namesSpot = o.isGiven("spot")
+	given.dropsPolicy = o.policy == noPolicy
 	given.shell = readShell(ctx, client.CoreV1().Secrets(namespace))
 	stacks := inventory.Namespace{Client: client, Name: namespace, Captf: e.Name()}
 	id, err := e.identity(ctx, stacks, arg, o.cluster, o.op == naming.Apply || o.op == naming.Plan, given.OwnBackend)
@@ -139,6 +172,10 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	found := &Object{id: id, cluster: o.cluster, given: given, origin: origin{note: e.cutNote(o.note)}, note: func(text string) { e.Say("%s", text) }}
 	found.command = o.recordedCommand()
 	found.check = func(in inputs) error { return e.checkShell(ctx, client.CoreV1().Secrets(namespace), o, in) }
+	if runflag.TakesPolicy(o.op, o.scope()) {
+		roots := rootstore.Store{Secrets: client.CoreV1().Secrets(namespace), Object: id}
+		found.recordedPolicy = func(last *launch.Record) (string, error) { return recordedPolicy(ctx, roots, last) }
+	}
 	if o.dir != "" {
 		if err := e.checkCloud(id, arg, o.dir, given.folder.module); err != nil {
 			return nil, err

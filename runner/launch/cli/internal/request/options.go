@@ -148,7 +148,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	f.DurationVar(&o.deadline, "deadline", launch.DefaultDeadline, "how long the Job may take")
 	f.DurationVar(&o.grace, "grace", launch.DefaultGrace, "how long a Job that is told to stop may take to save its state")
 	f.BoolVar(&o.spot, "spot", false, "let autoscalers evict the pod, so that it gets the notice of a spot node; the default of --grace is then 90s")
-	f.StringVar(&o.policy, "policy", "", "apply and plan: the absolute `path` of a program in the Job that may refuse the plan; give it with each launch")
+	f.StringVar(&o.policy, "policy", "", "apply and plan: the absolute `path` of a program in the Job that may refuse the plan, or none (default: as in the last apply)")
 	f.BoolVar(&o.waitForLock, "wait-for-lock", false, "while somebody else holds the lock, wait before starting the Job")
 	f.StringVar(&o.note, "note", "", "a `text` for the history, such as the URL of the pipeline")
 	f.BoolVar(&o.detach, "detach", false, "return when the Job exists: attach follows it later")
@@ -284,7 +284,9 @@ func (o *Options) template() (launch.Template, error) {
 		Env:     o.runnerEnv(),
 		PassEnv: o.passEnv, Parallelism: o.parallelism, NoCheckpoint: !o.checkpoint, NoReceipts: !o.receipts, KeepRoot: o.keepRoot,
 		KeepApplied: !o.keepNothing, StopOnUnknown: o.stopOnUnknown, AdoptByName: o.adoptByName, Root: o.root, Module: o.module,
-		Policy: o.policy,
+	}
+	if o.policy != noPolicy {
+		t.Policy = o.policy
 	}
 	if o.cliConfig != "" {
 		t.CLIConfig = launch.TransientCLIConfig

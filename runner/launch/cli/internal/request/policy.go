@@ -1,0 +1,55 @@
+package request
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
+)
+
+// noPolicy is the value of --policy that drops the policy of the last apply. No Job gets this word.
+const noPolicy = "none"
+
+// takePolicy gives a plan or an apply the policy of the last apply, the parameter recorded, unless the command line has
+// --policy. It returns what the user has to know about a policy that differs from the recorded one, or "".
+func (in *inputs) takePolicy(recorded string) (note string, _ error) {
+	switch {
+	case in.dropsPolicy:
+		note = "warning: --policy=none passes no policy to the Job, but an image's CAPTF_POLICY still applies"
+		if recorded != "" {
+			note += "; this drops the policy " + recorded + " of the last apply"
+		}
+	case in.Policy != "":
+		if in.Policy != recorded || !in.usesRecord {
+			note = "the stack does not remember --policy " + in.Policy + " yet: give it with each launch until an apply has recorded it"
+		}
+	case recorded == "":
+	case !in.usesRecord:
+		return "", cmdline.Usagef("--keep-root=false would lose the policy of the last apply: give --policy %s, or --policy=none", recorded)
+	default:
+		in.Policy = recorded
+		in.remembersPolicy = true
+	}
+	return note, nil
+}
+
+// recordedPolicy returns the policy of the last recorded apply. last is the record that the launcher has chosen, or nil.
+//
+// An apply by hand leaves a controller's record in place, and the launcher then withholds that record as outdated. Its
+// policy still holds, so it is read here.
+func recordedPolicy(ctx context.Context, roots rootstore.Store, last *launch.Record) (string, error) {
+	var record launch.Record
+	if last != nil {
+		record.Policy = last.Policy
+		if !last.Unfinished {
+			return last.Policy, nil
+		}
+	}
+	kept, err := roots.Peek(ctx, rootstore.Applied)
+	if kept != nil {
+		err = json.Unmarshal([]byte(kept.Record), &record) // a record without a policy leaves the field as it is
+	}
+	return record.Policy, err
+}
