@@ -64,17 +64,25 @@ func (o Options) validateDebug() error {
 // option which is added later cannot make a debug run write anything.
 func (o Options) forDebugging() Options {
 	o.Scope.Destroy = o.Scope.Destroy || o.Op == naming.Destroy
+	if len(o.Scope.Command) > 0 { // there is no plan to check
+		o.Policy = ""
+	}
 	o.Scope.Command = nil
 	return Options{
 		debugs: true, Op: naming.Plan, Scope: o.Scope, Parallelism: o.Parallelism,
 		Bin: o.Bin, Module: o.Module, Config: o.Config, Root: o.Root, Workdir: o.Workdir, Providers: o.Providers, ProviderVersions: o.ProviderVersions,
 		Stack: o.Stack, Backend: o.Backend, BackendConfig: o.BackendConfig, OwnBackend: o.OwnBackend, Workspace: o.Workspace,
 		VarFiles: o.VarFiles, Vars: o.Vars, HideVars: o.HideVars, PassEnv: o.PassEnv, CLIConfig: o.CLIConfig,
-		InitRetries: o.InitRetries, DebugLog: o.DebugLog, PlanJSON: o.PlanJSON,
+		InitRetries: o.InitRetries, DebugLog: o.DebugLog, PlanJSON: o.PlanJSON, Policy: o.Policy,
 	}
 }
 
 func (s *setup) debug(ctx context.Context, command []string, logLevel string) (code int, _ error) {
+	// The program may be on a volume that could not be copied. The plan is still of use.
+	if err := s.options.checkPolicy(); err != nil {
+		s.steps.Console.Warn("the plan is not checked", "because", err)
+		s.options.Policy = ""
+	}
 	if err := s.prepareJob(ctx); err != nil {
 		return 0, err
 	}
@@ -90,7 +98,7 @@ func (s *setup) debug(ctx context.Context, command []string, logLevel string) (c
 		return 0, err
 	}
 	if len(command) == 0 {
-		return 0, box.Plan(ctx, s.options.PlanJSON)
+		return 0, box.Plan(ctx, s.options.PlanJSON, s.options.policy())
 	}
 	return box.Run(ctx, command)
 }

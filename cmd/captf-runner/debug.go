@@ -27,7 +27,7 @@ Prepare the root as run does, but on a local copy of the state. Then print its p
 such as sh or tofu console. With --op destroy, the plan is that of a destroy. Edits in --workdir are kept.
 
 It takes no lock and writes no state, and the runtime refuses to apply. So the flags for locks, approvals,
-recovery, results and events have no effect. TF_LOG, --debug-log and --plan-json work.
+recovery, results and events have no effect. TF_LOG, --debug-log, --plan-json and --policy work.
 
 captf debug writes the script, or prints the pod, in which this repeats a Job.
 `
@@ -40,7 +40,8 @@ func debugRoot(args, environ []string, stdout, stderr io.Writer) (code int) {
 	flags := newFlags(&o)
 	wrongEnv := parseEnv(flags, environ)
 	empty := noteEmptyValues(flags, environ)
-	switch err := cmp.Or(flags.Parse(args), unread, wrongEnv, empty.check(naming.Plan, false)); {
+	// As for a refresh, no guard needs a value: the Job may be a drift check that leaves --policy empty.
+	switch err := cmp.Or(flags.Parse(args), unread, wrongEnv, empty.check(naming.Refresh, false)); {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(stdout, debugUsage)
 		return result.ExitDone

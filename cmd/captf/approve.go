@@ -75,7 +75,7 @@ func (a *app) approve(ctx context.Context, arg, hash string) error {
 
 // askAboutPlan shows the plan that is waiting for approval, and returns its hash if the user answers yes.
 func (a *app) askAboutPlan(ctx context.Context, cl *cluster, w workspace) (string, error) {
-	plan, err := cl.newestLabelled(ctx, naming.LabelPlan, naming.Suffix(w.object()), w.Status.Plan)
+	plan, err := cl.newestLabelled(ctx, naming.LabelPlan, naming.Suffix(w.object()), w.Status.Plan, "")
 	if err != nil {
 		return "", err
 	}

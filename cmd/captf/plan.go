@@ -44,7 +44,7 @@ type shownPlan struct {
 }
 
 func (a *app) newPlanCommand() *cobra.Command {
-	which, out, hash, drift := &objectFlags{}, &output{}, "", false
+	which, out, hash, job, drift := &objectFlags{}, &output{}, "", "", false
 	show := &cobra.Command{
 		Use: "show STACK", Short: "Print the diff of the newest plan or apply",
 		Args: which.args, ValidArgsFunction: a.completeObject,
@@ -59,12 +59,11 @@ func (a *app) newPlanCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var p shownPlan
+			label := naming.LabelPlan
 			if drift {
-				p, err = cl.newestLabelled(c.Context(), naming.LabelDrift, suffix, "")
-			} else {
-				p, err = cl.newestLabelled(c.Context(), naming.LabelPlan, suffix, hash)
+				label = naming.LabelDrift
 			}
+			p, err := cl.newestLabelled(c.Context(), label, suffix, hash, job)
 			if err != nil {
 				return err
 			}
@@ -91,6 +90,7 @@ func (a *app) newPlanCommand() *cobra.Command {
 	which.flags(show)
 	out.flags(show, asMarkdown)
 	show.Flags().StringVar(&hash, "hash", "", "the plan with this hash, whole or as history prints it, instead of the newest")
+	show.Flags().StringVar(&job, "job", "", "the plan of the Job with this `name`, such as a refused one, which has no hash")
 	show.Flags().BoolVar(&drift, "drift", false, "the diff of the newest drift check that found drift, instead of a plan")
 	return a.group("plan", "Review the plans of Jobs", show)
 }
@@ -186,13 +186,17 @@ func (a *app) loadWholeDiff(ctx context.Context, cl *cluster, p *shownPlan) {
 }
 
 // newestLabelled returns the newest stored diff of the state with this suffix. label chooses between plans and drift
-// checks. If hash is not empty, only a plan with that hash counts, and it may be abbreviated as in the history.
-func (cl *cluster) newestLabelled(ctx context.Context, label, suffix, hash string) (newest shownPlan, err error) {
+// checks. If hash is not empty, only a plan with that hash counts, and it may be abbreviated as in the history. If
+// job is not empty, only the diff of that Job counts.
+func (cl *cluster) newestLabelled(ctx context.Context, label, suffix, hash, job string) (newest shownPlan, err error) {
 	list, err := cl.Secrets.List(ctx, metav1.ListOptions{LabelSelector: labels.Set{label: suffix}.String()})
 	if err != nil {
 		return newest, fmt.Errorf("list the plans: %w", err)
 	}
 	for _, secret := range list.Items {
+		if job != "" && secret.Name != naming.PlanSecret(job) {
+			continue
+		}
 		r, err := review.FromData(secret.Data)
 		if err != nil {
 			return newest, fmt.Errorf("secret %s: %w", secret.Name, err)
@@ -205,7 +209,7 @@ func (cl *cluster) newestLabelled(ctx context.Context, label, suffix, hash strin
 			newest = shownPlan{Review: r, secret: secret.Name}
 		}
 	}
-	if newest.Time.IsZero() && label == naming.LabelDrift {
+	if newest.Time.IsZero() && label == naming.LabelDrift && job == "" {
 		return newest, fmt.Errorf("namespace %s has no diff of a drift check of this state: only a check that finds drift keeps one, as long as its Job", cl.namespace)
 	}
 	if newest.Time.IsZero() {

@@ -145,3 +145,15 @@ func TestRuleCanForbidTheReplacementThatARetryNeeds(t *testing.T) {
 		f.WantState(t, harness.Both...)
 	})
 }
+
+func TestDebugRunsThePolicy(t *testing.T) {
+	t.Parallel()
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f := harness.New(t, runtime, harness.NewHTTP)
+		f.Env = append(f.Env, "CAPTF_POLICY="+f.Dir+"/policy")
+		writePolicy(t, f, "echo not today; exit 1")
+		wantDebug(t, f, 1, "the policy refused the plan (exit status 1): not today")
+		wantDebug(t, f, 0, "the plan is not checked", "--policy=/missing")
+		wantDebug(t, f, 0, "2 to add", "--policy=") // as the manifest of a drift check may have it
+	})
+}

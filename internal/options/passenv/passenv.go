@@ -21,6 +21,9 @@ var barred = []struct{ pattern, why string }{
 	{"CAPTF_*", "it is for the runner itself"},
 }
 
+// InWorkspace follows advice that names --pass-env, because a controller's Workspace has a field in place of the flag.
+const InWorkspace = " (spec.passEnv in a Workspace)"
+
 // Check returns an error if a pattern of --pass-env is malformed, or matches only variables that are never passed.
 func Check(patterns []string) error {
 	for _, pattern := range patterns {

@@ -15,7 +15,7 @@ const (
 	// Duty marks a flag that applies to one run only, and that no other run gets. Repeating it could release a lock,
 	// approve a change or report in the name of the Job.
 	Duty Role = iota
-	// Input marks a flag that affects what a plan says, so captf debug repeats it.
+	// Input marks a flag that affects what a plan says, or whether it is refused, so captf debug repeats it.
 	Input
 	// Root marks an input that is part of the root module or its variables. captf debug repeats it, and the record of
 	// the last applied root module keeps it too.
@@ -46,6 +46,7 @@ var (
 	OwnBackend    = define("own-backend", Input)
 	Parallelism   = define("parallelism", Input)
 	PassEnv       = define("pass-env", Input)
+	Policy        = define("policy", Input)
 	Providers     = define("providers", Input)
 	Refresh       = define("refresh", Input)
 	Replace       = define("replace", Input)
@@ -87,7 +88,6 @@ var (
 	P3Prefix         = define("p3-prefix", Duty)
 	PlanJSON         = define("plan-json", Duty)
 	PlanKeyFile      = define("plan-key-file", Duty)
-	Policy           = define("policy", Duty)
 	ProviderCache    = define("provider-cache", Duty)
 	Receipts         = define("receipts", Duty)
 	RescueDir        = define("rescue-dir", Duty)

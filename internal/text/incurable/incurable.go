@@ -29,7 +29,7 @@ var failures = []struct {
 	{lazyregexp.New(`"https://[^"]*": ` + proxyRefusal + `|CONNECT tunnel failed, response 40[357]`),
 		"a proxy has refused a request: allow that server in the proxy, or add it to NO_PROXY"},
 	{lazyregexp.New(`(?i)discovery document: 40[13]\b`),
-		"a registry has refused the request: give its token with --cli-config, or with --pass-env 'TF_TOKEN_*'"},
+		"a registry has refused the request: give its token with --cli-config, or with --pass-env 'TF_TOKEN_*' (spec.passEnv in a Workspace)"},
 	{lazyregexp.New(`Unsupported (Terraform|OpenTofu) Core version|This (configuration does not support|module is not compatible with) (Terraform|OpenTofu)`),
 		"this version of the runtime does not meet required_version: use an image or a runtime whose version does"},
 }

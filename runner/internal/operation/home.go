@@ -7,6 +7,7 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
+	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/plan"
 )
@@ -31,7 +32,7 @@ func (o *Operation) checkHome(ctx context.Context, saved savedPlan) *failure.Err
 	}
 	// The addresses come last, because a result cuts off a long text.
 	f.Err = fmt.Errorf("the runtime gets another HOME, without %s, so the plan may destroy what it only fails to see: nothing was changed; "+
-		"give --pass-env HOME and read a plan first, or apply an approved plan, which needs --plan-key-file in a standalone Job; at stake: %s",
+		"give --pass-env HOME"+passenv.InWorkspace+" and read a plan first, or apply an approved plan, which needs --plan-key-file in a standalone Job; at stake: %s",
 		o.Approval.MissedPaths, firstOf(names))
 	return f
 }

@@ -103,10 +103,7 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 		diff = "This is what an earlier run has left of the approved plan " + o.Approval.ExpectPlan + ".\n\n" + diff
 		r.Hash = ""
 	}
-	if saved.refusal != nil { // a reviewer may never see the log
-		diff = "The policy has refused this plan.\n\n" + diff
-	}
-	r.Diff = withLosses(o.Waits.Notes()+diff, r.Changes)
+	r.Diff = withLosses(o.Waits.Notes()+saved.policyNote+diff, r.Changes)
 	doc.Review = o.publish(ctx, r)
 	o.Steps.Report.Plan(doc)
 	if asks {

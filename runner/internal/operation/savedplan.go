@@ -22,6 +22,7 @@ type savedPlan struct {
 	summary    plan.Summary
 	jsonDigest string         // the digest of the plan's JSON, if that was stored
 	refusal    *failure.Error // set if the policy has refused the plan
+	policyNote string         // what a reviewer has to know of the policy's check; it goes before the diff
 }
 
 // hashed returns the plan as its hash sees it. Without changes it counts as empty.
@@ -62,7 +63,7 @@ func (o *Operation) readPlan(ctx context.Context, planning step.Outcome) (p save
 	o.seeTriggered(p.hashed())
 	o.invocations = plannedActions(p.hashed())
 	if p.hasChanges && hasPolicy {
-		p.refusal, err = o.Steps.CheckPolicy(ctx, o.Approval.Policy, file, o.Dir.Temp())
+		p.policyNote, p.refusal, err = o.checkPolicy(ctx, p.shown, file)
 		if p.refusal != nil || err != nil { // a run that fails leaves no JSON
 			return p, err
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -33,7 +34,8 @@ const refusal = "-this is a copy of the state, so make changes with a Job"
 var runtimeNames = []string{"tofu", "terraform"}
 
 // Plan prints the plan with its diff, masked as that of a run. It writes the plan's JSON to jsonFile, unless that is empty.
-func (s Sandbox) Plan(ctx context.Context, jsonFile string) error {
+// It then gives a plan with changes to the program policy, if there is one, and returns its refusal.
+func (s Sandbox) Plan(ctx context.Context, jsonFile, policy string) error {
 	args := func(a runtime.Args) []string { return a.ReadablePlan(s.Dir.Plan()) }
 	out, err := s.Steps.Run(ctx, step.Command{Name: step.Plan, Args: args, Readable: true}, step.Observer{})
 	if err != nil {
@@ -42,23 +44,35 @@ func (s Sandbox) Plan(ctx context.Context, jsonFile string) error {
 	if out.Failure != nil {
 		return out.Failure
 	}
-	shown := filepath.Join(s.folder(), "plan.json")
+	file := filepath.Join(s.folder(), "plan.json")
 	// This also registers the sensitive values for masking.
-	if _, err := s.Steps.ShowPlanIn(ctx, s.Dir.Plan(), shown); err != nil {
+	shown, err := s.Steps.ShowPlanIn(ctx, s.Dir.Plan(), file)
+	if err != nil {
 		return err
 	}
 	s.Steps.Console.PrintDiff(s.Steps.Console.Safe(out.Output.Diff))
 	if out.Output.DiffCut {
 		s.Steps.Console.Warn("the diff is cut short: the runtime's own plan prints all of it")
 	}
-	if jsonFile == "" {
+	if jsonFile != "" { // also for a plan that is refused, so that a person can work on the rules
+		document, err := os.ReadFile(file)
+		if err == nil {
+			err = planjson.Write(jsonFile, document)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	hasChanges := out.Exit.Code != 0 || len(plan.Summarise(shown).Resources) > 0
+	if policy == "" || !hasChanges {
 		return nil
 	}
-	document, err := os.ReadFile(shown)
-	if err != nil {
-		return err
+	_, refusal, err := s.Steps.CheckPolicy(ctx, policy, file, s.folder())
+	s.Root.WarnOfNesting(shown)
+	if refusal != nil {
+		return refusal
 	}
-	return planjson.Write(jsonFile, document)
+	return err
 }
 
 // Run runs a command in the root, on the standard streams of this process, and returns its exit code.

@@ -213,7 +213,7 @@ func TestDiffIsMaskedOrNotPrinted(t *testing.T) {
 		g := onS3(t)
 		g.must(g.Open(t.Context()))
 		g.put("fails", failing)
-		err := g.Plan(t.Context(), "")
+		err := g.Plan(t.Context(), "", "")
 		if out := g.printed.String(); (err == nil) != prints || strings.Contains(out, "hunter22") || strings.Contains(out, "(sensitive)") != prints {
 			t.Errorf("%q fails: %v, after:\n%s", failing, err, out)
 		}
@@ -256,5 +256,20 @@ func TestEditedCopyOfAVariableFileCounts(t *testing.T) {
 	got := InTree(from, "@", []string{"@" + from.Root + "/main.tf", "@" + from.Root + "/missing", "@" + outside, "main.tf"})
 	if want := []string{"@" + g.Dir.Root + "/main.tf", "@" + from.Root + "/missing", "@" + outside, "main.tf"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestPolicyChecksOnlyAPlanWithChanges(t *testing.T) {
+	for hasChanges, ending := range map[bool]string{true: `; [ "$1" != plan ] || exit 2`, false: ""} {
+		g := onS3(t)
+		g.Steps.Runtime.Command[2] += ending
+		g.must(errors.Join(g.Open(t.Context()), os.WriteFile(g.top+"/policy", []byte("#!/bin/sh\ngrep -o hunter22; exit 1"), 0o700)))
+		err := g.Plan(t.Context(), g.top+"/plan.json", g.top+"/policy")
+		if (err != nil) != hasChanges || hasChanges && !strings.HasSuffix(err.Error(), "(exit status 1): (sensitive)") {
+			t.Errorf("with changes: %t: %v", hasChanges, err)
+		}
+		if !strings.Contains(g.printed.String(), "Plan: 1 to add") || g.text(g.top, "plan.json") == "" {
+			t.Errorf("want the diff and the JSON in any case:\n%s", g.printed)
+		}
 	}
 }

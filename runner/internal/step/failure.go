@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/internal/text/incurable"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/internal/text/plugin"
@@ -57,7 +58,7 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 	hint := r.adviceOn(class, o)
 	f := failure.New(result.Reason(class), o.Name, fmt.Errorf("exit %d (%s): %s%s", o.Exit.Code, class, hint, r.causeText(class, out)))
 	f.Tail, f.Resources = r.tail(class, out), append(failedResources(out), r.failedConditions(out)...)
-	messageHasNoWayOut := out.RefusedOwnRefresh() || hasOtherSchema(out) || hasEmptyIdentity(out) || r.providerDied(class, out)
+	messageHasNoWayOut := out.RefusedOwnRefresh() || hasOtherSchema(out) || hasEmptyIdentity(out) || r.providerDied(class, out) || r.droppedVariable(out) != ""
 	if messageHasNoWayOut {
 		f.Tail = hint + "\n" + f.Tail
 	}
@@ -242,6 +243,20 @@ func (r *Runner) providerDied(class runtime.Failure, out *runtime.Output) bool {
 	return mayBeProvider && r.Stop.Cause() == nil && slices.ContainsFunc(out.Diagnostics(), died)
 }
 
+var unsetVariable = lazyregexp.New(`input\s+variable\s+"([^"]+)"\s+is\s+not\s+set`)
+
+// droppedVariable returns an environment variable that the runner has withheld from the runtime, and that has a value
+// which the runtime has missed. It returns "" if there is none.
+func (r *Runner) droppedVariable(out *runtime.Output) string {
+	for _, d := range out.Diagnostics() {
+		unset := unsetVariable().FindStringSubmatch(d.Text())
+		if unset != nil && slices.Contains(r.Runtime.Env.Dropped, passenv.VariablePrefix+unset[1]) {
+			return passenv.VariablePrefix + unset[1]
+		}
+	}
+	return ""
+}
+
 func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 	printed := o.Output.Text() + "\n" + o.Output.Tail()
 	onSetup := incurable.Advice(printed)
@@ -263,6 +278,8 @@ func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 	case hasEmptyIdentity(o.Output):
 		return "a failed create has left an object without its identity, so its provider refuses every refresh: " +
 			"run one apply with --refresh=false, which replaces that tainted object"
+	case r.droppedVariable(o.Output) != "":
+		return "the runtime does not get a variable of the environment: give --pass-env " + r.droppedVariable(o.Output) + passenv.InWorkspace
 	case class == runtime.FailureDisk:
 		return "the disk of the working directory is full: " + r.Hints.DiskFull
 	case class == runtime.FailureConfig && onSetup != "":

@@ -160,3 +160,19 @@ func TestErrorOfTheRelayGivesTheReason(t *testing.T) {
 		}
 	}
 }
+
+// The tail is all that a Workspace's condition shows.
+func TestMissedVariableThatWasDroppedIsNamedInTheTail(t *testing.T) {
+	out := &runtime.Output{Errors: []runtime.Diagnostic{{
+		Summary: "No value for required variable",
+		Detail:  "The root module input variable \"size\" is not set, and has no default value. Use a -var or -var-file command line argument.",
+	}}}
+	for dropped, advises := range map[string]bool{"TF_VAR_size": true, "TF_VAR_other": false} {
+		r := newRunner(io.Discard)
+		r.Runtime = &runtime.Runtime{Env: runtime.Environ{Dropped: []string{dropped}}}
+		f, _ := r.judge(Outcome{Exit: runtime.Exit{Code: 1}, Output: out})
+		if strings.Contains(f.Tail, "--pass-env TF_VAR_size (spec.passEnv") != advises || !strings.Contains(f.Tail, "Use a -var") {
+			t.Errorf("without %s: %s", dropped, f.Tail)
+		}
+	}
+}

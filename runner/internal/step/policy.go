@@ -19,22 +19,23 @@ const maxPolicyOutput = 4 << 20
 
 var errTooMuchOutput = fmt.Errorf("it printed more than %d MiB", maxPolicyOutput>>20)
 
-// CheckPolicy runs a user's program on the JSON of a plan, in a new directory below temp. It returns a refusal unless
-// the program exits with 0. A non-nil error means that there is no verdict, for example because the run was stopped.
+// CheckPolicy runs a user's program on the JSON of a plan, in a new directory below temp. It returns what the program
+// has printed, without secrets, and a refusal unless the program exits with 0. A non-nil error means that there is no
+// verdict, for example because the run was stopped.
 //
 // The program is not listed among the steps in the result, because launchers of earlier releases would misread a step
 // that they do not know.
-func (r *Runner) CheckPolicy(ctx context.Context, program, document, temp string) (refusal *failure.Error, _ error) {
+func (r *Runner) CheckPolicy(ctx context.Context, program, document, temp string) (said string, refusal *failure.Error, _ error) {
 	input, err := os.Open(document) // unlike a pipe, a file blocks nobody if the program does not read it
 	if err != nil {
-		return nil, failure.Workdir(err)
+		return "", nil, failure.Workdir(err)
 	}
 	defer input.Close()
 	// The policy runs in an empty folder. In the root module's folder, files of the module could override the policy's
 	// rules.
 	empty, err := os.MkdirTemp(temp, "policy-")
 	if err != nil {
-		return nil, failure.Workdir(err)
+		return "", nil, failure.Workdir(err)
 	}
 	defer os.RemoveAll(empty)
 	ctx, cancel := r.Stop.Context(ctx)
@@ -59,13 +60,14 @@ func (r *Runner) CheckPolicy(ctx context.Context, program, document, temp string
 		r.Console.Print(printed)
 	}
 	if r.Stop.Cause() != nil {
-		return nil, failure.Interrupted(r.Stop, Plan, "the policy was interrupted")
-	}
-	if err = cmp.Or(out.err, err); err == nil {
-		return nil, nil
+		return "", nil, failure.Interrupted(r.Stop, Plan, "the policy was interrupted")
 	}
 	clean := r.Console.Secrets.String // before cutting, because half a secret would not be recognised
-	return refusedBy(err, clean(result.Plain(clean(printed)))), nil
+	said = clean(result.Plain(clean(printed)))
+	if err = cmp.Or(out.err, err); err != nil {
+		refusal = refusedBy(err, said)
+	}
+	return said, refusal, nil
 }
 
 // refusedBy returns the failure for a policy program that has ended with the given error. The text is one line, since

@@ -35,7 +35,7 @@ func newPolicyRun(t *testing.T, program string) *policyRun {
 }
 
 func (p *policyRun) check(t *testing.T) (*failure.Error, error) {
-	refusal, err := p.CheckPolicy(t.Context(), p.dir+"/policy", p.dir+"/plan.json", p.dir)
+	_, refusal, err := p.CheckPolicy(t.Context(), p.dir+"/policy", p.dir+"/plan.json", p.dir)
 	if left, _ := filepath.Glob(p.dir + "/policy-*"); len(left) > 0 {
 		t.Errorf("it has left %s", left)
 	}

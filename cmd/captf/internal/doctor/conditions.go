@@ -13,8 +13,8 @@ import (
 )
 
 // ofConditions returns a finding for each status condition of the stack's Workspace, except the condition about the
-// state. It leaves out a condition's message if one of the given findings already has it. No condition counts as a
-// problem, because most bad conditions are temporary, and the other findings cover their causes.
+// state. It leaves out a condition's message if one of the given findings already has it. Most bad conditions are
+// only notes, because they are temporary, or the other findings cover their causes.
 func (s Observed) ofConditions(others []Finding) (all []Finding) {
 	if s.ConditionsErr != nil {
 		return []Finding{{Area: "status", Level: Note, Text: s.ConditionsErr.Error()}}
@@ -38,6 +38,10 @@ func (s Observed) ofConditions(others []Finding) (all []Finding) {
 		}
 		if c.Status == bad || c.Reason == launch.ReasonFailed {
 			f.Level = Note
+		}
+		// No Job starts until a person has changed the spec, so no other finding shows these.
+		if c.Reason == launch.ReasonInvalidTemplate || c.Reason == launch.ReasonChunkedState {
+			f.Level = Problem
 		}
 		if c.Reason == launch.ReasonFailed {
 			f.Text += "; the controller tries again within ten minutes"

@@ -25,3 +25,15 @@ func TestErrorOfAWorkspaceIsPrintedOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAWorkspaceThatCanStartNoJobHasAProblem(t *testing.T) {
+	for reason, want := range map[string]Level{
+		launch.ReasonInvalidTemplate: Problem, launch.ReasonChunkedState: Problem,
+		launch.ReasonFailed: Note, launch.ReasonNeedsApproval: Note, launch.ReasonPaused: Note,
+	} {
+		s := Observed{Conditions: []metav1.Condition{{Type: launch.ConditionReady, Status: "False", Reason: reason}}}
+		if got := s.ofConditions(nil)[0].Level; got != want {
+			t.Errorf("%s is %s, want %s", reason, got, want)
+		}
+	}
+}

@@ -92,6 +92,7 @@ type Replay struct {
 	files    map[string][]byte // the files to write, by their paths in the folder
 	folders  []string          // the folders to create, even if they get no files
 	programs map[string]bool   // the files that are made executable
+	links    map[string]string // the targets of the symbolic links to create, by their paths in the folder
 	mounts   map[string]mount  // by their path in the container
 }
 
@@ -99,7 +100,7 @@ func newReplay(api typedv1.CoreV1Interface, job *batchv1.Job, options Options) *
 	return &Replay{
 		options: options, api: api, job: job, env: map[string]string{}, public: map[string]string{},
 		files:   map[string][]byte{accessDir + "/plan-key": []byte(rand.Text() + rand.Text()), usersFile: nil},
-		folders: []string{workDir, runnerDir}, programs: map[string]bool{Script: true}, mounts: map[string]mount{},
+		folders: []string{workDir, runnerDir}, programs: map[string]bool{Script: true}, links: map[string]string{}, mounts: map[string]mount{},
 	}
 }
 
@@ -159,6 +160,10 @@ func (r *Replay) Write(dir string) error {
 			mode = 0o700
 		}
 		err = cmp.Or(err, root.MkdirAll(path.Dir(name), 0o700), root.WriteFile(name, content, mode))
+	}
+	for name, target := range r.links {
+		// Not every file system has links. Only a policy needs these, and it says so if they are missing.
+		_ = cmp.Or(root.MkdirAll(path.Dir(name), 0o700), root.Symlink(target, name))
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -109,5 +110,28 @@ func TestStepOfAPipelineIsReplayed(t *testing.T) {
 		if script := r.script("/dir"); !strings.Contains(script, "--entrypoint=/captf-runner") || !strings.Contains(script, "--root=/src") || len(r.Missing) > 0 {
 			t.Errorf("it lacks %q:\n%s", r.Missing, script)
 		}
+	}
+}
+
+func TestReplayHasThePolicyAndItsRulesBelowData(t *testing.T) {
+	job := jobOf(t, strings.NewReplacer("--op=plan", "--op=plan, --policy=/check", "--root=/src", "--root=/elsewhere").Replace(nestedJob))
+	r, err := Gather(t.Context(), withFiles, testCluster, job, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	if err := r.Write(dir); err != nil {
+		t.Fatal(err)
+	}
+	filetest.Put(t, dir+"/volumes/files/main.tf", "# edited")
+	if script, rules := contentOf(dir, Script), contentOf(dir, "volumes/files/..data/main.tf"); !strings.Contains(script, "--policy=/check") || rules != "# edited" {
+		t.Errorf("the rules are %q, and the script is\n%s", rules, script)
+	}
+}
+
+func TestVolumeOfTheRootGetsNoData(t *testing.T) {
+	r, err := Gather(t.Context(), withFiles, testCluster, jobOf(t, regexp.MustCompile(`.*mountPath: /src/.*\n`).ReplaceAllString(nestedJob, "")), Options{})
+	if err != nil || len(r.links) > 0 {
+		t.Errorf("links %v, error %v", r.links, err)
 	}
 }

@@ -92,7 +92,7 @@ func (r *Replay) gatherVolumes(ctx context.Context) error {
 		if !canCopy {
 			continue
 		}
-		if err := r.gatherVolume(ctx, v); err != nil {
+		if err := r.gatherVolume(ctx, v, within(r.rootPath(), at)); err != nil {
 			return fmt.Errorf("volume %s: %w", v.Name, err)
 		}
 		r.mounts[at] = mount{path.Join(volumesDir, v.Name, m.SubPath), m.ReadOnly || v.EmptyDir == nil}
@@ -155,13 +155,18 @@ func (r *Replay) goWithout(name, at string) error {
 	return nil
 }
 
-func (r *Replay) gatherVolume(ctx context.Context, v corev1.Volume) error {
+// gatherVolume copies the files of a volume. A kubelet also has them below ..data, which a policy may name, so they are
+// linked there. The root's volume gets no such folder, which would end up among the files that a person edits.
+func (r *Replay) gatherVolume(ctx context.Context, v corev1.Volume, hasRoot bool) error {
 	folder := path.Join(volumesDir, v.Name)
 	r.folders = append(r.folders, folder)
 	hasPrograms := v.ConfigMap != nil && v.ConfigMap.DefaultMode != nil && *v.ConfigMap.DefaultMode&0o111 != 0
 	add := func(file string, data []byte) {
 		r.files[path.Join(folder, file)] = data
 		r.programs[path.Join(folder, file)] = hasPrograms
+		if top, _, _ := strings.Cut(file, "/"); !hasRoot {
+			r.links[path.Join(folder, "..data", top)] = "../" + top
+		}
 	}
 	if err := r.readVolume(ctx, v, add); err != nil {
 		return err

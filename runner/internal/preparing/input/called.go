@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	tfjson "github.com/hashicorp/terraform-json"
+
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/root"
@@ -20,6 +22,24 @@ func (r *Root) called() string {
 		return ""
 	}
 	return r.tree[naming.ModuleCall]
+}
+
+// WarnOfNesting warns if the root is a rendered one, whose plan has every resource inside a module. Common rules of a
+// policy look only at the root's own resources, and so pass any such plan. It returns the warning, or "".
+func (r *Root) WarnOfNesting(shown *tfjson.Plan) string {
+	// A root that somebody has written may call a module of the same name, but hardly from this file.
+	if r.called() == "" || !slices.Contains(r.Module.Files, "main.tf.json") {
+		return ""
+	}
+	warning := "the root only calls your module, as module." + naming.ModuleCall +
+		", so a policy's rules on planned_values.root_module.resources see nothing: let them read resource_changes"
+	// The resources of an applied stack would be made again under other addresses. A new stack's state may have outputs.
+	prior := shown.PriorState
+	if prior == nil || prior.Values == nil || prior.Values.RootModule == nil || len(prior.Values.RootModule.ChildModules) == 0 {
+		warning += ", or run the module of this new stack as the root, with --root or spec.root"
+	}
+	r.console.Warn(warning)
+	return warning
 }
 
 const outputsOverride = "captf_outputs_override.tf.json"

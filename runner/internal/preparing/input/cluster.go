@@ -25,9 +25,9 @@ func (r *Root) CheckCluster() error {
 	if len(lost) == 0 {
 		return nil
 	}
-	advice := "pass it with --pass-env 'KUBE_*', or unset it"
+	advice := "pass it with --pass-env 'KUBE_*'" + passenv.InWorkspace + ", or unset it"
 	if r.backend == passenv.InCluster {
-		advice = "pass it with --pass-env " + strings.Join(lost, " --pass-env ") + ", or unset it"
+		advice = "pass it with --pass-env " + strings.Join(lost, " --pass-env ") + passenv.InWorkspace + ", or unset it"
 	}
 	if slices.ContainsFunc(lost, func(name string) bool { return passenv.Redirects(name, r.backend) }) {
 		advice = "choose the cluster in the provider's block and unset the variable, since it would redirect the backend too"

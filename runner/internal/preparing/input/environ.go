@@ -74,7 +74,7 @@ func warnDropped(log *slog.Logger, dropped []string, module *root.Module) {
 			log.Warn("TF_LOG is dropped, because that log has credentials: --debug-log FILE writes it")
 		}
 		if loss := lostWith(name, module); loss != "" {
-			log.Warn(name + " is dropped, so " + loss + ": --pass-env " + name + " passes it")
+			log.Warn(name + " is dropped, so " + loss + ": --pass-env " + name + " passes it" + passenv.InWorkspace)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/internal/preparing/reach"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
@@ -89,7 +90,7 @@ func (r *Root) CheckHome() error {
 	for _, folder := range r.namedInHome.Listed {
 		if r.onlyRealHome(hasFiles, folder) {
 			return failure.Usagef("the runtime gets another HOME, so a fileset finds none of the files in %s, and the apply could destroy what was made of them: "+
-				"give --pass-env HOME, and read a plan first", folder)
+				"give --pass-env HOME"+passenv.InWorkspace+", and read a plan first", folder)
 		}
 	}
 	return nil
@@ -105,7 +106,7 @@ func (r *Root) MissedPaths() []string {
 
 func (r *Root) warnIfMissed(name, effect string) {
 	if r.onlyRealHome(exists, name) {
-		r.console.Warn("the runtime gets another HOME, without " + name + ", " + effect + ": --pass-env HOME passes it")
+		r.console.Warn("the runtime gets another HOME, without " + name + ", " + effect + ": --pass-env HOME passes it" + passenv.InWorkspace)
 	}
 }
 
