@@ -116,6 +116,21 @@ func TestPipelineFailsWithoutItsSecret(t *testing.T) {
 	})
 }
 
+func TestPipelinePostsARefusedPlan(t *testing.T) {
+	eachService(t, func(p *pipeline, ci service) {
+		p.env = append(p.env, "CAPTF_POLICY="+p.program("#!/bin/sh\necho not today; exit 1"))
+		p.commit(pullRequestBranch, map[string]string{"envs/prod/main.tf": p.fileRoot("prod", `"a"`)})
+		ci.start(pullRequest, 1)
+		p.wantComments("**The policy has refused the plan of prod.**\n\n### Plan of")
+		p.wantComments("| not today")
+
+		p.Log("a run that fails in another way does not post the refusal of an earlier run")
+		p.commit(pullRequestBranch, map[string]string{"envs/prod/main.tf": p.fileRoot("prod", "var.misspelt")})
+		ci.start(pullRequest, 1)
+		p.wantComments("The plan of prod has failed")
+	})
+}
+
 func TestPipelineRecoversWithoutThePullRequestsRoot(t *testing.T) {
 	eachService(t, func(p *pipeline, ci service) {
 		p.write("main.tf", firstFile+`resource "probe_file" "second" { path = "${probe_file.first.id}-second" }`)

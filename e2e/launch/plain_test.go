@@ -136,7 +136,9 @@ resource "terraform_data" "a" { input = "hidden-value" }`
 
 func TestPlainJobKeepsNoDiffBesideAnEncryptedState(t *testing.T) {
 	s := newSite(t, tools.Runtimes(t)[0], encryptedRoot)
-	s.plainJob(0, "plan")
+	if log := s.plainJob(0, "plan", "--policy="+s.program("#!/bin/sh\necho a cost report")); strings.Contains(log, "| a cost report") {
+		t.Errorf("the log has the policy's part of the diff:\n%s", log)
+	}
 	s.newPerson().wantSaid("captf plan show prod", 1, "no such plan")
 	s.plainJob(0, "apply")
 	s.write("main.tf", strings.Replace(encryptedRoot, "hidden-value", "other-value", 1))

@@ -3,12 +3,16 @@
 package launch
 
 import (
+	"encoding/json"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
 	"testing"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/filetest"
@@ -56,15 +60,17 @@ func TestPolicyStopsALaunch(t *testing.T) {
 		s.wantResources(0)
 		p := s.newPerson()
 		p.wantSaid("captf doctor prod", 1, "the policy refused the plan", ruleMessage)
-		p.wantSaid("captf plan show prod", 0, "The policy has refused this plan.")
 
 		s.keyboard = nil
 		s.write("main.tf", privateBucket)
 		approved := " --approve " + s.launch(0, "plan"+flags)
 		s.launch(1, "apply --image stock -f DIR --policy "+s.program("#!/bin/sh\necho not today; exit 1")+approved, "not today")
 		s.wantResources(0)
+		p.wantSaid("captf plan show prod --job "+s.ran[0].Name, 0, "The policy has refused this plan.", "| "+ruleMessage)
+		p.wantSaid("captf plan show prod --job other", 1, "no such plan")
 		s.launch(0, "apply"+flags+approved) // the refusal has left the approval usable
 		s.wantResources(1)
+		s.launch(0, "apply -f DIR --dry-run", "--policy="+policy)
 	})
 }
 
@@ -128,25 +134,85 @@ func TestPlainJobsPlanAndApproveAfterAKill(t *testing.T) {
 	})
 }
 
-// It is not in the package main, which is all that conftest tests by default.
-const regoRule = `package buckets
-
-deny contains "` + ruleMessage + `" if input.resource_changes[_].change.after.input == "public"
-`
-
+// The pod is a local process here, so the test does what the Dockerfile and the kubelet would.
 func TestConftestAsInTheGuide(t *testing.T) {
 	eachRuntime(t, publicBucket, func(s *site) {
-		script := strings.NewReplacer("exec conftest", "exec "+tools.Bin(s, "conftest"), "/policies", filetest.Tree(s.T, map[string]string{"buckets.rego": regoRule}))
-		flags := " --image stock -f DIR --policy " + s.program(script.Replace(s.quoted("plans.md", "conftest test")))
-		s.write("conftest.toml", `ignore = ".*"`+"\nno-fail = true\n") // it would switch the rules off
-		if hash := s.launch(1, "plan"+flags, ruleMessage, "terraform_data.bucket will be created"); hash != "" {
-			s.Errorf("a refused plan prints %s", hash)
+		read := func(name string) string {
+			text, err := os.ReadFile(filepath.Join(tools.Root(s), name))
+			s.check(err)
+			return string(text)
 		}
-		s.launch(1, "apply"+flags, ruleMessage)
+		kubectl := func(line string) string {
+			cmd := exec.Command(tools.Bin(s, "kubectl"), strings.Fields(line)[1:]...)
+			cmd.Dir, cmd.Env = tools.Root(s), []string{"KUBECONFIG=" + s.kubeconfig, "HOME=" + s.TempDir()}
+			out, err := cmd.Output()
+			s.check(err)
+			return string(out)
+		}
+		commands := strings.Split(s.quoted("plans.md", "examples/policy/rules"), "\n")
+		var rules corev1.ConfigMap
+		s.check(json.Unmarshal([]byte(kubectl(commands[1]+" --dry-run=client -o json")), &rules))
+		volume := s.TempDir()
+		filetest.Volume(s.T, volume, rules.Data)
+		script := strings.NewReplacer("exec conftest", "exec "+tools.Bin(s, "conftest"), "=/policies", "="+volume).Replace(read("examples/policy/check-plan"))
+		if !strings.Contains(read("examples/policy/Dockerfile"), "COPY check-plan /check-plan") {
+			s.Error("the image lacks the script")
+		}
+		forJob := kubectl(regexp.MustCompile(`kubectl patch .*`).FindString(read("examples/policy/mount.yaml")))
+		for _, text := range []string{"mountPath: /policies", "mountPath: /src", "name: " + rules.Name} {
+			if !strings.Contains(forJob, text) {
+				s.Errorf("no %q in\n%s", text, forJob)
+			}
+		}
+
+		first := strings.NewReplacer("captf launch apply web", "apply", "examples/tutorial", "DIR", "examples/", tools.Root(s)+"/examples/",
+			"/check-plan", s.program(script)).Replace(commands[2])
+		s.write("conftest.toml", `ignore = ".*"`+"\nno-fail = true\n") // it would switch the rules off
+		s.launch(1, first, "| FAIL", "terraform_data.bucket must not be public", "terraform_data.bucket will be created")
 		s.wantResources(0)
 		s.write("main.tf", privateBucket)
-		s.launch(0, "apply"+flags)
-		s.wantResources(1)
+		s.launch(0, first)
+		s.write("main.tf", publicBucket)
+		if hash := s.launch(1, "plan -f DIR", "must not be public"); hash != "" {
+			s.Errorf("a refused plan prints %s", hash)
+		}
+		if pod := s.ran[len(s.ran)-1].Spec.Template.Spec.String(); !strings.Contains(pod, "MountPath:/policies,") {
+			s.Errorf("the pod lacks the rules: %s", pod)
+		}
+		s.write("main.tf", "")
+		s.launch(0, "plan -f DIR", "| WARN", "terraform_data.bucket will be deleted")
+	})
+}
+
+func TestStackKeepsItsPolicy(t *testing.T) {
+	eachRuntime(t, privateBucket, func(s *site) {
+		const flags = " --module DIR"
+		policy := s.program(noPublic)
+		s.launch(0, "apply --image stock --policy "+policy+flags, "does not remember", "let them read resource_changes", "--root or spec.root")
+		s.write("main.tf", publicBucket)
+		s.launch(1, "apply"+flags, "as in the last apply: --policy "+policy, "| "+ruleMessage, "let them read resource_changes", "--policy=none drops it")
+		if strings.Contains(s.screen.String(), "spec.root") {
+			s.Errorf("an applied stack would be made again:\n%s", s.screen)
+		}
+		s.check(os.Remove(policy))
+		s.launch(2, "apply"+flags, "is that of the last apply", "--policy=none drops it")
+		s.launch(0, "apply --policy=none"+flags, "this drops the policy "+policy, "1 changed")
+		s.launch(0, "plan --dry-run"+flags)
+		if strings.Contains(s.screen.String(), "policy") {
+			s.Errorf("the policy is still there:\n%s", s.screen)
+		}
+	})
+}
+
+func TestMissedVariableNamesPassEnv(t *testing.T) {
+	eachRuntime(t, `variable "size" {}`, func(s *site) {
+		s.env = []string{"TF_VAR_size=1"}
+		const advice = "--pass-env TF_VAR_size (spec.passEnv in a Workspace)"
+		s.launch(1, "plan --image stock -f DIR -o json", advice)
+		if !strings.Contains(s.log, "passes it (spec.passEnv") {
+			s.Error(s.log)
+		}
+		s.launch(0, "plan --image stock -f DIR --pass-env TF_VAR_size")
 	})
 }
 

@@ -37,6 +37,12 @@ jobs:
         env: {HAS_REVIEWERS: "${{ vars.CAPTF_HAS_REVIEWERS }}"}
         run: |
           captf() { command captf "$@" ${namespace:+-n "$namespace"}; }
+          # A plan that the policy has refused has no hash, so the note finds its Job.
+          refused() {
+            job=$(captf history "$stack" -o json | jq -er --arg note "$NOTE" 'first(.[] | select(.note == $note and .reason == "policy").job)') || return
+            page=$(captf plan show "$stack" --job "$job" -o markdown) || return
+            printf '%s\n\n' "**The policy has refused the plan of $stack.**" "$page" | tee "$RUNNER_TEMP/$stack.md" >>"$GITHUB_STEP_SUMMARY"
+          }
           plan() {
             echo "The plan of $stack has failed. See the log of the check." >"$RUNNER_TEMP/$stack.md"
             for name in "${!TF_VAR_@}"; do
@@ -44,7 +50,7 @@ jobs:
             done
             # Without -f, this uses the root of the unfinished apply. A pull request's root must never write the state.
             captf launch recover "$stack" --note "$NOTE" || return
-            hash=$(captf launch plan "$stack" -f "envs/$stack" --image "$IMAGE" --note "$NOTE") || return
+            hash=$(captf launch plan "$stack" -f "envs/$stack" --image "$IMAGE" --note "$NOTE") || { refused; return 1; }
             [ -n "$hash" ] || return
             page=$(captf plan show "$stack" --hash "$hash" -o markdown) || return
             summary=$(captf plan show "$stack" --hash "$hash" -o json | jq -r .summary) || return

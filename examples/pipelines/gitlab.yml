@@ -41,12 +41,18 @@ plan:
   script:
     - |
       captf() { command captf "$@" ${namespace:+-n "$namespace"}; }
+      # A plan that the policy has refused has no hash, so the note finds its Job.
+      refused() {
+        job=$(captf history "$stack" -o json | jq -er --arg note "$CI_JOB_URL" 'first(.[] | select(.note == $note and .reason == "policy").job)') || return
+        page=$(captf plan show "$stack" --job "$job" -o markdown) || return
+        page=$(printf '%s\n\n' "**The policy has refused the plan of $stack.**" "$page")
+      }
       plan() {
         empty=$(awk 'BEGIN { for (name in ENVIRON) if (name ~ /^TF_VAR_/ && ENVIRON[name] == "") print name }') || return
         [ -z "$empty" ] || { echo "$empty is empty: its CI/CD variable is not set, or is protected and this branch is not."; return 1; }
         # Without -f, this uses the root of the unfinished apply. A merge request's root must never write the state.
         captf launch recover "$stack" --note "$CI_JOB_URL" || return
-        hash=$(captf launch plan "$stack" -f "envs/$stack" --image "$IMAGE" --note "$CI_JOB_URL") || return
+        hash=$(captf launch plan "$stack" -f "envs/$stack" --image "$IMAGE" --note "$CI_JOB_URL") || { refused; return 1; }
         [ -n "$hash" ] || return
         summary=$(captf plan show "$stack" --hash "$hash" -o json | jq -r .summary) || return
         page=$(captf plan show "$stack" --hash "$hash" -o markdown)
