@@ -24,5 +24,5 @@ if [ -d "$compat/testdata/record/$RELEASE" ]; then
 	cd "$compat/testdata/record/$RELEASE"
 	cp -r . "$tmp/e2e"
 	FIXTURES=$compat/testdata go -C "$tmp/e2e" test -tags matrix -p 1 -timeout 30m -run "$pattern" -v ./*
-	sed -i "s|$tmp/||g" "$compat"/testdata/results/*.json # the path of the runtime
 fi
+sed -i "s|$tmp/||g" "$compat"/testdata/results/*.json # the path of the runtime
