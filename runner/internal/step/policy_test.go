@@ -6,7 +6,9 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 	"unicode/utf8"
@@ -92,8 +94,18 @@ func TestStopKillsAPolicyWithItsChildren(t *testing.T) {
 	if f := failure.From(err, p.Stop); refusal != nil || err == nil || f.Kind != result.KindInterrupted || f.Step != Plan || p.log.String() != "begun\n" {
 		t.Fatalf("refusal %v, error %v, log %q", refusal, err, &p.log)
 	}
-	for command := []byte("sleep"); len(command) > 0; time.Sleep(10 * time.Millisecond) { // a process that has ended has none
-		command, _ = os.ReadFile("/proc/" + strings.TrimSpace(string(child)) + "/cmdline")
+	pid, err := strconv.Atoi(strings.TrimSpace(string(child)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+		if command, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)); len(command) == 0 { // a process that has ended has none
+			return
+		}
+		if time.Now().After(deadline) {
+			_ = syscall.Kill(pid, syscall.SIGKILL)
+			t.Fatal("the policy's child is still running")
+		}
 	}
 }
 
