@@ -22,6 +22,7 @@ import (
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/mototest"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
@@ -260,7 +261,10 @@ resource "kubernetes_config_map_v1_data" "ours" {
   }
   data = { made = "1" }
 }`, "kubernetes_config_map_v1_data.ours")
-	if strings.Contains(sh.saidLast, "--import") || strings.Contains(sh.saidLast, "once you have deleted") {
+	// The usual dismissal presumes a delete. Its words come from the product, so that this check outlasts a rewording.
+	usual := advice.Question{Exists: true}.Answers()
+	afterDelete := usual[len(usual)-1].Text
+	if said := strings.ToLower(sh.saidLast); strings.Contains(said, "--import") || strings.Contains(said, strings.ToLower(afterDelete)) {
 		sh.Errorf("the launch asks for an import or a delete:\n%s", sh.saidLast)
 	}
 }
