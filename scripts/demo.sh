@@ -26,6 +26,7 @@ cp -r scripts/demo "$work/demo"
 printf 'dir = "%s"\n' "$work/files" >"$work/demo/terraform.tfvars"
 cd "$work"
 for name in ${!TF_*} ${!KUBE_*}; do unset "$name"; done # they are meant for other runs, and the runner would warn of them
+export HOME=$work # for the same reason: the demo needs no ~/.terraformrc
 
 say() { printf '\n=== %s\n' "$*"; }
 runner=("$project/bin/captf-runner" run --local --bin "$runtime" --module demo --providers "$project/.tools/mirror")
