@@ -43,7 +43,7 @@ func exitsWithDocker(t *testing.T, code int, program string, args ...string) str
 	return string(out)
 }
 
-// TestDocker builds and runs the images with the commands from docs/images.md.
+// TestDocker builds and runs the images with the commands from docs/install.md and docs/images.md.
 func TestDocker(t *testing.T) {
 	t.Parallel()
 	withDocker(t, "scripts/base-images.sh")
