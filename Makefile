@@ -72,7 +72,6 @@ downloads: ## the tests of how demo and test get their tools, against a mirror o
 full: ## before a release: all that CI runs, without -short and with the race detector (as root)
 	scripts/tools/build.sh tofu # adds the release of images/opentofu to the matrix
 	FULL=1 $(MAKE) -k test race lint matrix-tools integration matrix privileged e2e browser downloads
-	. scripts/env.sh && go test -C examples/controller -count=1 ./...
 	GOOS=darwin go vet -trimpath ./...
 	scripts/newest.sh
 

@@ -3,6 +3,9 @@
 # matrix or privileged (those that the tag of this name adds). Several tags are joined with commas. See
 # CONTRIBUTING.md. It leaves vet to `make lint`.
 #
+# test.sh one NAME [PACKAGE] runs one test, or with NAME/ROW one of its subtests, even if full-only.txt lists it. It
+# finds the package and the build tags, and fails if nothing has run.
+#
 #   CI=true  end with the time that each package took
 #   EXCEPT   packages of a tagged tier to leave out, such as "./e2e/cloud ./e2e/lock"
 #   FULL=1   run the tests without -short, and also those in full-only.txt
@@ -12,8 +15,9 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/env.sh
 
-tier=${1:?usage: test.sh unit|integration|matrix|privileged [PACKAGE...]}
+tier=${1:?usage: test.sh unit|integration|matrix|privileged [PACKAGE...], or test.sh one NAME [PACKAGE]}
 shift
+[ "$tier" != one ] || exec scripts/test-one.sh "$@"
 packages=("${@:-./...}")
 
 tmp=$(mktemp -d)
@@ -49,11 +53,13 @@ if [ "$tier" = unit ]; then
 	# Some packages have only a TestMain without a tag, and linking them takes seconds.
 	[ $# -gt 0 ] || mapfile -t packages < <(test_files "" ./... | test_names | folders | longest_first)
 	[ $# -gt 0 ] || CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -count=1 -tags portable ./runner/runtime # as on macOS
+	[ $# -gt 0 ] || CGO_ENABLED=$RACE go test -C examples/controller -vet=off -race="$RACE" -count=1 ./... # a module of its own
 	# The longest of these packages mostly sleep, so more run at once than a small machine has processors.
 	CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -short="$SHORT" -count=1 -timeout "$TIMEOUT" -p 4 -exec "'$timed' '$times' ." "${packages[@]}"
 	exit
 fi
 
+scripts/full-only.sh
 export tests=$tmp/tests
 comm -13 <(test_files "" "${packages[@]}") <(test_files "$tier" "${packages[@]}") | test_names >"$tests" || true
 
@@ -64,7 +70,11 @@ alone=$PWD/e2e/signal
 test_package() { # DIR
 	local names skip race=$RACE
 	skip=$(scripts/full-only.sh "${1#"$PWD"/}")
-	names=$(dir=$1 awk -F '/[^/]*:' '$1 == ENVIRON["dir"] { print $2 }' "$tests" | paste -sd '|')
+	names=$(dir=$1 awk -F '/[^/]*:' '$1 == ENVIRON["dir"] { print $2 }' "$tests" | { grep -vE "$skip" || true; } | paste -sd '|')
+	if [ -z "$names" ]; then # linking it would take seconds
+		echo "test.sh: only FULL=1 runs the tests of .${1#"$PWD"}"
+		return
+	fi
 	# Those in e2e test a binary that is built separately, where the race detector does not look. Those of images only
 	# compress whole runtimes, which it makes many times slower.
 	[[ $1 != "$PWD"/e2e/* && $1 != "$PWD"/runner/image ]] || race=0

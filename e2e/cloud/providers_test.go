@@ -54,9 +54,6 @@ resource "azurerm_route" "a" {
   next_hop_type       = "None"
 }`, startResourceManager},
 	} {
-		if name != "azurerm" && testing.Short() { // other tests have the google provider
-			continue
-		}
 		t.Run(name, func(t *testing.T) {
 			s := newState(t, tt.runtime, tt.root)
 			cloud, env := tt.start(t)
