@@ -10,5 +10,5 @@ import (
 
 // TestAdopting loads a Workspace of 8acafceb. Today's CRD must keep its spec.adoptByName.
 func TestAdopting(t *testing.T) {
-	newFleet(unpack(t, "adopting.tar.gz"), kubetest.Start(t)).loadWorkspaces()
+	newFleet(unpack(t, "adopting.tar.gz"), kubetest.Shared(t)).loadWorkspaces()
 }

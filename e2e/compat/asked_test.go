@@ -17,7 +17,7 @@ import (
 // TestAsked reads what 8d9c554f has recorded of a plain Job's runs, of open actions, and of a controller's questions.
 // TestRetryOfAReleasedRunner in package resume reads the inputs of the update.
 func TestAsked(t *testing.T) {
-	f := newFleet(unpack(t, "asked.tar.gz"), kubetest.Start(t))
+	f := newFleet(unpack(t, "asked.tar.gz"), kubetest.Shared(t))
 	f.loadWorkspaces() // with its answers
 	f.wantAnswers()
 

@@ -35,7 +35,7 @@ func TestReleasedAttachGoesOnWithTodaysJob(t *testing.T) {
 	released := buildCaptf(t, "3f5b0a3")
 	for flags, goesOn := range map[string]bool{"--retries 1": true, "--retries 1 --spot": false} {
 		t.Run(flags, func(t *testing.T) {
-			p := person{newShell(t, "CAPTF_BIN="+tools.Root(t)+"/.tools/image-runtimes/tofu"), kubetest.Start(t)}
+			p := person{newShell(t, "CAPTF_BIN="+tools.Root(t)+"/.tools/image-runtimes/tofu"), kubetest.Shared(t)}
 			p.namespace(p.server, "launched")
 			p.write("root/main.tf", `resource "terraform_data" "a" {}`)
 			first := p.detach("apply prod --image stock -f root " + flags)

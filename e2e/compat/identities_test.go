@@ -19,7 +19,7 @@ import (
 
 // TestIdentities goes on with an approved apply of 5941a4e8, on a stack that requires an approval.
 func TestIdentities(t *testing.T) {
-	p := person{unpack(t, "identities.tar.gz"), kubetest.Start(t)}
+	p := person{unpack(t, "identities.tar.gz"), kubetest.Shared(t)}
 	p.namespace(p.server, "killed")
 	p.namespace(p.server, "launched")
 	p.env = append(p.env, "PATH=/usr/bin:/bin", "CAPTF_BIN="+tools.Quick(t, tools.Bin(t, "tofu")), "CAPTF_PROVIDERS="+tools.Providers(t))

@@ -25,7 +25,7 @@ func TestJournals(t *testing.T) {
 		}
 	}
 	t.Run("in a Secret", func(t *testing.T) {
-		s, server := unpack(t, "killed.tar.gz"), kubetest.Start(t)
+		s, server := unpack(t, "killed.tar.gz"), kubetest.Shared(t)
 		s.namespace(server, "killed")
 		stored := s.create(server, "killed")
 		s.wantAnswers()

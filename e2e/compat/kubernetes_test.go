@@ -72,10 +72,9 @@ func TestNamespace(t *testing.T) {
 	})
 }
 
-// load creates the fixture's objects. Their names are derived from that of the namespace, so it is
-// fixed, and each test has an API server to itself.
+// load creates the fixture's objects. Their names are derived from that of the namespace, so it is fixed.
 func (s *shell) load(namespace string) (kubernetes.Interface, contents) {
-	server := kubetest.Start(s.t)
+	server := kubetest.Shared(s.t)
 	s.namespace(server, namespace)
 	return server.Clientset(), s.create(server, namespace)
 }

@@ -50,7 +50,7 @@ func TestLaunched(t *testing.T) {
 
 // TestReviewed reads the history and a log of 8c875b8, and applies a plan by the p3 hash that it gave.
 func TestReviewed(t *testing.T) {
-	p := person{unpack(t, "reviewed.tar.gz"), kubetest.Start(t)}
+	p := person{unpack(t, "reviewed.tar.gz"), kubetest.Shared(t)}
 	p.env = append(p.env, "PATH=/usr/bin:/bin", "CAPTF_BIN="+tools.Bin(t, "tofu"))
 	p.namespace(p.server, "launched")
 	p.create(p.server, "launched")

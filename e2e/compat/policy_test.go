@@ -37,7 +37,7 @@ resource "terraform_data" "bucket" { input = var.access }`)
 }
 
 func newPolicyFleet(t *testing.T, env ...string) fleet {
-	return newFleet(newShell(t, append(env, "PATH="+os.Getenv("PATH"), "CAPTF_BIN="+tools.Bin(t, "tofu"))...), kubetest.Start(t))
+	return newFleet(newShell(t, append(env, "PATH="+os.Getenv("PATH"), "CAPTF_BIN="+tools.Bin(t, "tofu"))...), kubetest.Shared(t))
 }
 
 // add creates the Workspace "app" with this part of a manifest.
@@ -115,7 +115,7 @@ func TestReleaseReadsARefusal(t *testing.T) {
 	}
 	for _, op := range []string{"apply", "plan"} {
 		t.Run("captf launch "+op, func(t *testing.T) {
-			p := person{newShell(t, "PATH="+os.Getenv("PATH"), "CAPTF_BIN="+tools.Bin(t, "tofu")), kubetest.Start(t)}
+			p := person{newShell(t, "PATH="+os.Getenv("PATH"), "CAPTF_BIN="+tools.Bin(t, "tofu")), kubetest.Shared(t)}
 			p.namespace(p.server, "launched")
 			p.env = append(p.env, "CAPTF_POLICY="+p.writePolicy())
 			command := p.command("captf launch " + op + " prod -n launched --image stock -f bucket")

@@ -16,7 +16,7 @@ import (
 
 // TestReceipt recovers an object that only a receipt in the journal of 8c875b8 names.
 func TestReceipt(t *testing.T) {
-	s, server := unpack(t, "receipt.tar.gz"), kubetest.Start(t)
+	s, server := unpack(t, "receipt.tar.gz"), kubetest.Shared(t)
 	s.env = append(s.env, "PATH=/usr/bin:/bin", "CAPTF_BIN="+tools.Bin(t, "tofu"))
 	s.namespace(server, "killed")
 	lock := decode[struct{ ID string }](t, []byte(s.create(server, "killed").Leases[0].Annotations["app.terraform.io/lock-info"]))

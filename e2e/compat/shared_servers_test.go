@@ -13,7 +13,11 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/discovery"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/rest"
 
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/s3test"
@@ -49,15 +53,47 @@ type contents struct {
 	Jobs    []batchv1.Job
 }
 
-// namespace creates one that is ready for Jobs, and gives the shell all permissions in it.
+// namespace creates one that is ready for Jobs, and gives the shell all permissions in it. The fixtures dictate the
+// name, so tests on one server take turns in a namespace, and must not be parallel.
 func (s *shell) namespace(server *kubetest.Server, name string) {
 	_, err := server.Clientset().CoreV1().Namespaces().Create(s.t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
-	check(s.t, err)
+	if apierrors.IsAlreadyExists(err) {
+		s.empty(server, name)
+	} else {
+		check(s.t, err)
+	}
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "captf-runner"}}
 	_, err = server.Clientset().CoreV1().ServiceAccounts(name).Create(s.t.Context(), account, metav1.CreateOptions{})
 	check(s.t, err)
 	all := []string{"*"}
 	s.env = append(s.env, "KUBECONFIG="+server.Kubeconfig(s.t, name, []rbacv1.PolicyRule{{APIGroups: all, Resources: all, Verbs: all}}))
+}
+
+// empty deletes all that an earlier test has left in a namespace. Deleting the namespace would need a controller.
+func (s *shell) empty(server *kubetest.Server, namespace string) {
+	served, err := server.Clientset().Discovery().ServerPreferredNamespacedResources()
+	check(s.t, err)
+	kinds, err := discovery.GroupVersionResources(discovery.FilteredBy(discovery.SupportsAllVerbs{Verbs: []string{"list", "delete"}}, served))
+	check(s.t, err)
+	config, ctx := server.Config(), s.t.Context()
+	config.WarningHandler = rest.NoWarnings{} // of deprecated kinds
+	client := dynamic.NewForConfigOrDie(config)
+	atOnce := metav1.DeleteOptions{GracePeriodSeconds: new(int64(0)), PropagationPolicy: new(metav1.DeletePropagationBackground)}
+	for kind := range kinds {
+		objects := client.Resource(kind).Namespace(namespace)
+		left, err := objects.List(ctx, metav1.ListOptions{})
+		check(s.t, err)
+		for _, o := range left.Items {
+			if len(o.GetFinalizers()) > 0 {
+				o.SetFinalizers(nil)
+				_, err := objects.Update(ctx, &o, metav1.UpdateOptions{})
+				check(s.t, err)
+			}
+			if err := objects.Delete(ctx, o.GetName(), atOnce); !apierrors.IsNotFound(err) { // it may have waited only for its finalizers
+				check(s.t, err)
+			}
+		}
+	}
 }
 
 // object is a controller's object in the namespace "infra".

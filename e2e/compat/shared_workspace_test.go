@@ -12,6 +12,7 @@ import (
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -43,7 +44,9 @@ func newFleet(s *shell, server *kubetest.Server) fleet {
 	check(s.t, yaml.Unmarshal(read(s.t, filepath.Join(tools.Root(s.t), "examples/controller/deploy/crd.yaml")), &crd))
 	crds := client.Resource(crd.GroupVersionKind().GroupVersion().WithResource("customresourcedefinitions"))
 	_, err := crds.Create(s.t.Context(), &crd, metav1.CreateOptions{})
-	check(s.t, err)
+	if !apierrors.IsAlreadyExists(err) { // from an earlier test
+		check(s.t, err)
+	}
 	f := fleet{s, server, client.Resource(schema.GroupVersionResource{Group: "example.captf.io", Version: "v1alpha1", Resource: "workspaces"}).Namespace("fleet")}
 	isServed := func() bool {
 		_, err = f.workspaces.List(s.t.Context(), metav1.ListOptions{})

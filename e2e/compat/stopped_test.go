@@ -13,7 +13,7 @@ import (
 
 // TestStopped reads what e72d6b80 has recorded of a stop's cause, a cut-off update, a forgotten state and an original Job.
 func TestStopped(t *testing.T) {
-	p := person{unpack(t, "stopped.tar.gz"), kubetest.Start(t)}
+	p := person{unpack(t, "stopped.tar.gz"), kubetest.Shared(t)}
 	p.env = append(p.env, "PATH=/usr/bin:/bin", "CAPTF_BIN="+tools.Quick(t, tools.Bin(t, "tofu")), "CAPTF_PROVIDERS="+tools.Mirror(t))
 	p.namespace(p.server, "launched")
 	p.create(p.server, "launched")

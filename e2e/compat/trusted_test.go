@@ -16,7 +16,7 @@ import (
 // TestTrusted finishes an apply that was killed in a provisioner. The journal says that nobody has applied since, and
 // only therefore may the provisioner run again without a question.
 func TestTrusted(t *testing.T) {
-	s, server := unpack(t, "trusted.tar.gz"), kubetest.Start(t)
+	s, server := unpack(t, "trusted.tar.gz"), kubetest.Shared(t)
 	s.env = append(s.env, "PATH=/usr/bin:/bin", "CAPTF_BIN="+tools.Bin(t, "terraform"))
 	s.namespace(server, "killed")
 	s.create(server, "killed")
@@ -29,7 +29,7 @@ func TestTrusted(t *testing.T) {
 
 // TestRefused reads the Job and the history of an apply that its policy has refused.
 func TestRefused(t *testing.T) {
-	s, server := unpack(t, "refused.tar.gz"), kubetest.Start(t)
+	s, server := unpack(t, "refused.tar.gz"), kubetest.Shared(t)
 	s.namespace(server, "launched")
 	s.create(server, "launched")
 	s.wantAnswers()
@@ -40,5 +40,5 @@ func TestRefused(t *testing.T) {
 
 // TestPolicyOfAWorkspace loads a Workspace. Today's CRD must keep its spec.policy and spec.passEnv.
 func TestPolicyOfAWorkspace(t *testing.T) {
-	newFleet(unpack(t, "policy.tar.gz"), kubetest.Start(t)).loadWorkspaces()
+	newFleet(unpack(t, "policy.tar.gz"), kubetest.Shared(t)).loadWorkspaces()
 }

@@ -16,7 +16,7 @@ import (
 
 // TestUnattended reads what fbfa05a0 has recorded of a plain Job's pods, of an update in doubt, and of the time of a forget.
 func TestUnattended(t *testing.T) {
-	s, server := unpack(t, "unattended.tar.gz"), kubetest.Start(t)
+	s, server := unpack(t, "unattended.tar.gz"), kubetest.Shared(t)
 	s.env = append(s.env, "PATH=/usr/bin:/bin", "CAPTF_BIN="+tools.Quick(t, tools.Bin(t, "tofu")))
 	s.namespace(server, "launched")
 	s.create(server, "launched")

@@ -19,7 +19,7 @@ import (
 
 // TestUnfinished goes on with the approved applies that 3f5b0a3 has left half done.
 func TestUnfinished(t *testing.T) {
-	s, server := unpack(t, "unfinished.tar.gz"), kubetest.Start(t)
+	s, server := unpack(t, "unfinished.tar.gz"), kubetest.Shared(t)
 	s.env = append(s.env, "PATH=/usr/bin:/bin", "CAPTF_BIN="+tools.Root(t)+"/.tools/image-runtimes/tofu")
 	s.namespace(server, "launched")
 	stored := s.create(server, "launched")

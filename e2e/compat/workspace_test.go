@@ -18,7 +18,7 @@ import (
 
 // TestWorkspaces has today's controller take over from the one of abae404.
 func TestWorkspaces(t *testing.T) {
-	f := newFleet(unpack(t, "fleet.tar.gz"), kubetest.Start(t))
+	f := newFleet(unpack(t, "fleet.tar.gz"), kubetest.Shared(t))
 	f.env = append(f.env, "CAPTF_BIN="+tools.Bin(t, "terraform"))
 	f.loadWorkspaces()
 	f.wantAnswers() // among them the stored plan
