@@ -54,9 +54,9 @@ rm files/hold files/group
 say "Apply again. This run releases the lock, imports the first file, and creates only the rest."
 run --op apply
 
-say "Somebody changes one file and removes the other. A drift check finds both."
+say "Somebody changes the two files. A drift check finds both."
 echo "goodbye" >files/greeting.txt
-rm files/copy.txt
+echo "edited" >files/copy.txt
 run --op drift
 
 say "A plan shows what an apply would do about that."
