@@ -28,7 +28,7 @@ pattern="^${name//\//\$/^}\$"
 if [ "$dirs" = e2e/cluster ] && [ "$tags" = e2e ]; then
 	scripts/e2e.sh -run "$pattern" | tee "$log" # it starts the cluster
 else
-	CGO_ENABLED=$RACE
+	export CGO_ENABLED=$RACE
 	# -C also finds the modules inside this one.
 	(set -x && go test -C "$dirs" -vet=off -race="$RACE" -short="$SHORT" -tags "$tags" -count=1 -timeout "$TIMEOUT" -v -run "$pattern" .) | tee "$log"
 fi
