@@ -57,6 +57,7 @@ func TestExamplesAreQuoted(t *testing.T) {
 		{"modules.md", "hcl", "examples/modules/envs/prod/main.tf"},
 	} {
 		quoted := blocks(lines(t, c.page), c.language)
+		quoted = slices.DeleteFunc(quoted, func(block string) bool { return strings.Contains(block, "wrap, --, terragrunt") }) // e2e/wrap runs that command
 		if len(quoted) == 0 || !strings.Contains(lines(t, "../"+c.example), quoted[0]) {
 			t.Errorf("%s does not begin with a part of %s", c.page, c.example)
 		}

@@ -14,7 +14,7 @@ section() { printf '\n%s\n\n```\n%s\n```\n' "$1" "$(cat -s | expand)"; } # HEADI
 # Leaves out what the help of every command repeats.
 own_help() {
 	captf "$@" --help | sed -E -e '/^Global Flags:/,$d' -e '/^(Examples|Aliases):/,/^$/d' -e '/^(Usage|Flags):$/d' \
-		-e '/^ +(-h, --help|--suffix|--no-headers|--cluster-name string) /d' -e '/output format: json, yaml \(/d'
+		-e '/^ +(-h, --help|--suffix|--no-headers|--cluster-name string)[ []/d' -e '/output format: json, yaml \(/d'
 }
 
 subcommands() { captf __complete "$@" "" 2>/dev/null | awk -F '\t' 'NF == 2 && $1 !~ /^(-|help$|completion$)/ { print $1 }'; }
@@ -59,6 +59,7 @@ END
 
 captf-runner help | section '## captf-runner'
 captf-runner run --help | section '### captf-runner run'
+captf-runner wrap --help | section '### captf-runner wrap'
 captf-runner debug --help | section '### captf-runner debug'
 
 captf --help | sed '/^Usage:/,$d' | section '## captf'

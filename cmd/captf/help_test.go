@@ -1,6 +1,7 @@
 package main
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -53,7 +54,7 @@ func TestOperationListsOnlyFlagsThatItTakes(t *testing.T) {
 	} {
 		help := program{}.run(t, "launch", operation, "--help").out
 		for _, flag := range []string{"--target", "--replace", "--refresh"} {
-			if strings.Contains(help, "  "+flag+" ") != strings.Contains(want, flag) {
+			if regexp.MustCompile("  "+flag+`[ \[]`).MatchString(help) != strings.Contains(want, flag) {
 				t.Errorf("launch %s is wrong about %s:\n%s", operation, flag, help)
 			}
 		}

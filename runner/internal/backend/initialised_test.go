@@ -2,6 +2,8 @@ package backend
 
 import (
 	"fmt"
+	"maps"
+	"os"
 	"strings"
 	"testing"
 
@@ -78,5 +80,28 @@ func TestStatesThatHaveNoJournal(t *testing.T) {
 		if choice, err := initialised(t, c.kind, c.config, c.environ); (err == nil) != c.isUsable || err == nil && choice.Place != nil {
 			t.Errorf("%+v: %v", c, err)
 		}
+	}
+}
+
+// Journals are stored under these names, so no release may change them.
+func TestStoredNamesStay(t *testing.T) {
+	text, err := os.ReadFile("../../../e2e/compat/testdata/wrap-names.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	untested := maps.Clone(whereabouts)
+	for line := range strings.Lines(string(text)) {
+		if strings.HasPrefix(line, "#") {
+			continue
+		}
+		row := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
+		choice, err := initialised(t, row[1], row[2], strings.TrimPrefix(row[3], "-"))
+		if err != nil || choice.Place.Values["secret_suffix"] != row[0] {
+			t.Errorf("%s is now named %v: %v", row[0], choice.Place.Values["secret_suffix"], err)
+		}
+		delete(untested, row[1])
+	}
+	if len(untested) > 0 {
+		t.Errorf("no name is pinned for %v", untested)
 	}
 }
