@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
 	"slices"
 	"time"
 
@@ -68,9 +69,10 @@ type inPlace struct {
 	caller   *step.Caller
 	messages *console.Rewording // gets all that the runner itself says
 
-	users workdir.Shared      // the flock on the root module's folder
-	left  operation.Leftovers // set by enter
-	exit  int                 // the exit code of the caller's own command, if that has run
+	users     workdir.Shared      // the flock on the root module's folder
+	left      operation.Leftovers // set by enter
+	knowsPlan bool                // the saved plan to apply is from a protected plan of this pod
+	exit      int                 // the exit code of the caller's own command, if that has run
 }
 
 // run takes the steps of a run in place, which inplace_steps.go has in the same order. misread is the error of the
@@ -107,6 +109,9 @@ func endsCommand(err error) bool {
 // stepAside runs the caller's command without protection.
 func (p *inPlace) stepAside(why error) (err error) {
 	p.steps.Console.Warn("this command runs without recovery", "because", why)
+	if p.given.Op == naming.Plan {
+		_ = os.WriteFile(p.planAsideMark(), nil, 0o600)
+	}
 	_ = p.users.Join(p.path("")) // the runtime reports a folder that cannot be read
 	p.exit, err = p.caller.RunAsGiven(p.steps.Stop)
 	return err

@@ -5,12 +5,15 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"github.com/hashicorp/go-version"
 
 	"github.com/captf/captf-runner/internal/options/invocation"
 	"github.com/captf/captf-runner/runner/internal/operation"
@@ -37,6 +40,7 @@ func (p *inPlace) prepare(ctx context.Context) (err error) {
 	if err := p.place.ChooseInitialised(p.dir); err != nil {
 		return err
 	}
+	p.caller.Check = p.place.CheckStillSelected
 	// The state comes first. A command that waited for it while it has joined the folder would block the recovery of
 	// the command that it waits for.
 	turn := p.users
@@ -102,15 +106,18 @@ func (p *inPlace) readRoot(ctx context.Context) (err error) {
 }
 
 // describeOperation turns the caller's command into the request for an operation, and sets where its output goes.
-func (p *inPlace) describeOperation(context.Context) (err error) {
+func (p *inPlace) describeOperation(ctx context.Context) (err error) {
 	o, given, savedPlan := &p.options, p.given, ""
 	if given.SavedPlan != "" {
 		if savedPlan, err = p.regularFile(given.SavedPlan); err != nil {
 			return err
 		}
-		note := planNote{Inputs: p.root.Fixed}
+		note := planNote{Suffix: p.place.Suffix(), Inputs: p.root.Fixed}
 		text, _ := os.ReadFile(p.noteOf(savedPlan)) // a plan from another pod has none
-		_ = json.Unmarshal(text, &note)
+		p.knowsPlan = json.Unmarshal(text, &note) == nil
+		if note.Suffix != p.place.Suffix() { // the runtime goes by the backend in the plan
+			return errors.New("the plan is for another state than the last init")
+		}
 		p.root.Fixed, o.Scope = note.Inputs, note.Scope
 	}
 	if given.Out+savedPlan != "" { // the recovery has to know what the plan is for
@@ -122,7 +129,7 @@ func (p *inPlace) describeOperation(context.Context) (err error) {
 	ephemeral, err := p.root.Ephemeral()
 	p.buildRequest()
 	p.request.GivenPlan = savedPlan
-	if savedPlan != "" || len(ephemeral) > 0 { // a saved plan has all other variables
+	if savedPlan != "" || len(ephemeral) > 0 || len(given.Variables) > 0 && p.comparesVariables(ctx) {
 		p.request.PlanVariables = given.Variables
 	}
 	p.request.Approval.KeepDiff = o.KeepDiff && savedPlan == "" && !given.JSON && len(ephemeral) == 0
@@ -137,8 +144,18 @@ func (p *inPlace) describeOperation(context.Context) (err error) {
 	return err
 }
 
+// comparesVariables reports whether the runtime, when it applies a saved plan, refuses a variable from the environment or
+// from terraform.tfvars that differs from the plan's. A -var that has overridden that value is then needed again. Older
+// runtimes refuse a -var there.
+func (p *inPlace) comparesVariables(ctx context.Context) bool {
+	tofu, release, _ := p.steps.Runtime.Identify(ctx)
+	v, err := version.NewVersion(release)
+	return tofu && err == nil && v.Core().GreaterThanOrEqual(version.Must(version.NewVersion("1.11.0")))
+}
+
 // planNote is what a plan with -out leaves for the apply of its file, whose command line does not say it.
 type planNote struct {
+	Suffix string
 	Inputs input.Digests
 	Scope  naming.Scope
 }
@@ -148,6 +165,9 @@ func (p *inPlace) noteOf(plan string) string {
 	content, _ := os.ReadFile(plan)
 	return filepath.Join(p.options.Workdir, fmt.Sprintf("plan-%x", sha256.Sum256(content)))
 }
+
+// planAsideMark returns the file that exists once a plan of this pod has stepped aside.
+func (p *inPlace) planAsideMark() string { return filepath.Join(p.options.Workdir, "plan-aside") }
 
 // enter waits until no other pod works on the state, and reads what earlier applies have left. It releases no lock.
 func (p *inPlace) enter(ctx context.Context) (err error) {
@@ -160,6 +180,11 @@ func (p *inPlace) enter(ctx context.Context) (err error) {
 	}
 	if err != nil {
 		return err
+	}
+	// The advice to plan again would lead nowhere, because the script's next plan would step aside too.
+	_, noPlanAside := os.Stat(p.planAsideMark())
+	if p.given.SavedPlan != "" && !p.knowsPlan && noPlanAside == nil && p.left != (operation.Leftovers{}) {
+		return errors.New("an earlier apply was interrupted, and the plan has run without recovery")
 	}
 	return p.operation.Locks.Check(ctx, string(p.given.Op))
 }
@@ -180,27 +205,25 @@ func (p *inPlace) operate(ctx context.Context) error {
 	case given.Out != "":
 		recoverFirst, carryOut = op.RecoverForPlan, p.plan
 	case given.Op == naming.Plan && (p.left.Pending || p.left.Unjudged):
-		return p.planBeforeRecovery(ctx)
+		return p.planBeforeRecovery()
 	case given.Op == naming.Plan:
-		return inOrder(ctx, p.place.CheckStillSelected, p.forceUnlock, p.plan)
+		return inOrder(ctx, p.forceUnlock, p.plan)
 	case given.SavedPlan != "" && (p.left.Unjudged || p.left.Pending && p.place.MayHaveDeadLock(op)):
 		return operation.PlanAgain()
 	case given.SavedPlan != "":
 		recoverFirst = op.AdmitPlan
 	}
 	rejoin := func(context.Context) error { return p.users.Join(p.dir.Root) }
-	return inOrder(ctx, p.place.CheckStillSelected, p.forceUnlock, recoverFirst, rejoin, p.place.CheckStillSelected, carryOut)
+	return inOrder(ctx, p.forceUnlock, recoverFirst, rejoin, carryOut)
 }
 
 // planBeforeRecovery runs a plan that is not saved, while an interrupted apply is not dealt with. A dead lock stays,
 // because it shows the next apply that nobody has written the state since, and keeps a bare apply from creating things
 // twice.
-func (p *inPlace) planBeforeRecovery(ctx context.Context) (err error) {
+func (p *inPlace) planBeforeRecovery() (err error) {
 	p.steps.Console.Warn("an earlier apply was interrupted, and this plan may not show what the next one does: " +
 		"an apply, or a plan with -out, recovers first")
-	if err = p.place.CheckStillSelected(ctx); err == nil {
-		p.exit, err = p.caller.RunAsGiven(p.steps.Stop, "-lock=false")
-	}
+	p.exit, err = p.caller.RunAsGiven(p.steps.Stop, "-lock=false")
 	if p.exit == 0 && p.given.DetailedExitCode { // a script that applies only changes would otherwise never recover
 		p.exit = 2
 	}
@@ -212,7 +235,7 @@ func (p *inPlace) plan(ctx context.Context) (err error) {
 	p.exit, err = p.caller.RunAsGiven(p.steps.Stop)
 	if p.exit == 0 || p.exit == 2 {
 		if p.given.Out != "" {
-			text, _ := json.Marshal(planNote{p.root.Fixed, p.given.Scope})
+			text, _ := json.Marshal(planNote{p.place.Suffix(), p.root.Fixed, p.given.Scope})
 			_ = os.WriteFile(p.noteOf(p.path(p.given.Out)), text, 0o600) // without it, a recovery only asks more
 		}
 		return nil
@@ -230,9 +253,9 @@ func (p *inPlace) change(ctx context.Context) error {
 	if err := p.operation.Run(ctx); err != nil || !p.caller.HasOutputs || p.given.JSON {
 		return err
 	}
-	fmt.Fprint(p.caller.Out, "\nOutputs:\n\n")
-	err := p.steps.Read(ctx, step.Reading{Name: step.Output, Args: []string{"output", "-no-color"}}, func(text io.Reader) error {
-		_, err := io.Copy(p.caller.Out, text)
+	err := p.steps.Read(ctx, step.Reading{Name: step.Output, Args: []string{"output", "-no-color"}}, func(out io.Reader) error {
+		text, err := io.ReadAll(out)
+		p.steps.Console.Relay("\nOutputs:\n\n"+strings.TrimSuffix(string(text), "\n"), false)
 		return err
 	})
 	if err != nil {

@@ -26,11 +26,14 @@ import (
 // inPlaceStub notes its arguments but for -chdir and version, and otherwise prints nothing but an empty state and plan.
 const inPlaceStub = `#!/bin/sh
 dir=${1#-chdir=}; shift
+[ "$1" = version ] && cat "$dir/../version" 2>/dev/null
 [ "$1" = version ] || echo "$* ${TF_CLI_ARGS:+with TF_CLI_ARGS}" >>"$dir/../calls"
 for arg; do case $arg in -out=/*) echo plan >"${arg#-out=}" ;; -out=*) echo plan >"$dir/${arg#-out=}" ;; esac; done
 case $1 in
 state) echo '{"version": 4, "serial": 1, "lineage": "l"}' ;;
 show) echo '{"format_version": "1.2"}' ;;
+plan) [ ! -e "$dir/plan.sh" ] || { cd "$dir"; . ./plan.sh; } ;;
+output) echo 'a = "not for the log"' ;;
 apply) [ ! -e "$dir/apply.sh" ] || { cd "$dir"; . ./apply.sh; } ;;
 esac
 `
@@ -222,6 +225,49 @@ func TestApplyInPlace(t *testing.T) {
 	}
 }
 
+func TestApplyOfTheOwnPlanGetsTheVariablesIfItsRuntimeComparesThem(t *testing.T) {
+	for release, want := range map[string]bool{"OpenTofu v1.11.5": true, "OpenTofu v1.9.1": false, "Terraform v1.15.5": false} {
+		r := newScriptRun(t)
+		r.write("version", release)
+		if calls := r.command("apply -auto-approve -var a=1", 0, 0); has(calls, "apply -var=a=1") != want {
+			t.Errorf("%s gets the commands %q", release, calls)
+		}
+	}
+}
+
+func TestOutputsInPlaceAreMasked(t *testing.T) {
+	r := newScriptRun(t)
+	r.options.HideVars, r.environ = []string{"a"}, []string{"TF_VAR_a=not for the log"}
+	r.write("src/apply.sh", `echo '{"type": "outputs", "outputs": {"a": {"value": 1}}}'`)
+	r.command("apply -auto-approve", 0, 0)
+	if !strings.Contains(r.stdout, "Outputs:\n\na = ") || strings.Contains(r.stdout, "for the log") {
+		t.Errorf("standard output has %q", r.stdout)
+	}
+}
+
+func TestSavedPlanStepsAside(t *testing.T) {
+	const bare = "apply saved"
+	t.Run("with its plan", func(t *testing.T) {
+		r := newScriptRun(t)
+		r.command("plan -out=saved -lock=false", 0, 0)
+		if slices.Contains(r.command(bare, 0, 0), bare) {
+			t.Error("it has stepped aside, although nothing was interrupted")
+		}
+		r.killedUpdate()
+		if calls := r.command(bare, 0, 0); !slices.Equal(calls, []string{bare}) {
+			t.Errorf("the commands are %q", calls)
+		}
+	})
+	t.Run("for another state", func(t *testing.T) {
+		r := newScriptRun(t)
+		r.command("plan -out=saved", 0, 0)
+		r.write("src/.terraform/terraform.tfstate", fmt.Sprintf(`{"backend": {"type": "kubernetes", "config": {"secret_suffix": "b", "namespace": "ns", "host": %q}}}`, r.URL))
+		if calls := r.command(bare, 0, 0); !slices.Equal(calls, []string{bare}) {
+			t.Errorf("the commands are %q", calls)
+		}
+	})
+}
+
 func TestProvisionersBackgroundOutlivesOnlyAnOrderlyEnd(t *testing.T) {
 	for end, isAlive := range map[string]bool{"exit 1": true, "kill -KILL $$": false} {
 		r := newScriptRun(t)
@@ -258,11 +304,11 @@ func TestOnlyTheOwnErroredStateIsPushed(t *testing.T) {
 	}
 }
 
-// A second command of the script selects another workspace while this one waits for its turn.
+// A second command of the script selects another workspace while this one plans.
 func TestNoApplyToAWorkspaceThatWasSelectedMeanwhile(t *testing.T) {
 	r := newScriptRun(t)
-	r.At(1, "GET "+podLease, func() { r.write("src/.terraform/environment", "other") })
-	if calls := r.command("apply -auto-approve", 1, result.ExitFailed); len(calls) > 0 || !strings.Contains(r.stderr, `the workspace "other"`) {
+	r.write("src/plan.sh", "echo other >.terraform/environment")
+	if calls := r.command("apply -auto-approve", 1, result.ExitFailed); has(calls, "apply") || !strings.Contains(r.stderr, `the workspace "other"`) {
 		t.Errorf("the commands are %q\n%s", calls, r.stderr)
 	}
 }

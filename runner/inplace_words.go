@@ -28,6 +28,8 @@ func inPlaceWords(program string, journal []string) *strings.Replacer {
 		"the command untaint with exec", program+" untaint",
 		"with exec untaint", "with "+program+" untaint",
 		"the operation refresh", program+" apply -refresh-only",
+		"run the operation recover with", "run a plan with -out on",
+		" and in the result", "",
 		"or the operation recover", "or a plan with -out",
 		"destroy or recover looks", "destroy or plan with -out looks",
 		": releasing its lock first", "", // not every command does

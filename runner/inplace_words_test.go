@@ -20,7 +20,7 @@ func TestAdviceInPlace(t *testing.T) {
 	// These are for approvals, other operations, the relay, or flags that wrap does not have.
 	unreached := []string{
 		"operation/approval.go", "operation/restore.go", "operation/refusal.go", "operation/home.go", "operation/new.go", "operation/plan.go", "operation/exec.go",
-		"advice/overtaken.go", "rescue/earlier.go", "no place for it", "approve a new plan", "--force-unlock", "--rescue-dir", "--workdir", "--config", "--module",
+		"advice/overtaken.go", "rescue/earlier.go", "no place for it", "approve a new plan", "--force-unlock", "--pass-env", "--rescue-dir", "--workdir", "--config", "--module",
 	}
 	words := inPlaceWords("tofu", []string{"--suffix", "s"})
 	for _, pattern := range []string{"recovery", "recovery/*", "operation", "step", "state/locking", "state/rescue", "reporting/failure", "reporting/console", "../../internal/text/advice"} {

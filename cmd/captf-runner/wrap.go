@@ -92,7 +92,7 @@ func supervise(o runner.Options, command, environ []string, stderr io.Writer) (i
 		log.Warn("the command runs without recovery", "because", err)
 		return 0, become(command)
 	}
-	return supervisor.Supervisor{Folder: folder, Signals: listen(), Log: log, StopTimeout: func() time.Duration {
+	return supervisor.Supervisor{Folder: folder, Signals: listen(), Log: log, LimitsLinks: !o.StopTimeoutFromPod, StopTimeout: func() time.Duration {
 		if !o.StopTimeoutFromPod {
 			return o.StopTimeout
 		}

@@ -139,6 +139,20 @@ func TestWrapStopsTheRuntimesBeforeTheCommand(t *testing.T) {
 	}
 }
 
+// The script stands for a runtime that was called by its path.
+func TestWrapSparesTheProvidersInItsGroup(t *testing.T) {
+	w := startWrap(t, true, `
+		cp /bin/sh terraform-provider-a
+		trap 'echo the runtime has its signal' TERM
+		./terraform-provider-a -c 'echo ready; while [ -e saving ]; do sleep 0.02; done; echo created' &
+		wait; wait`)
+	w.awaits("ready")
+	_ = w.Process.Signal(syscall.SIGTERM)
+	w.awaits("has its signal")
+	_ = os.Remove(w.Dir + "/saving")
+	w.ends(3, "created")
+}
+
 func TestWrapEndsWithinItsStopTimeout(t *testing.T) {
 	w := startWrap(t, true, `trap '' TERM; echo ready; while [ -e saving ]; do sleep 0.02; done; echo late`, "--stop-timeout=50ms")
 	defer os.Remove(w.Dir + "/saving")

@@ -196,7 +196,7 @@ func TestStackKeepsItsPolicy(t *testing.T) {
 		}
 		s.check(os.Remove(policy))
 		s.launch(2, "apply"+flags, "is that of the last apply", "--policy=none drops it")
-		s.launch(0, "apply --policy=none"+flags, "this drops the policy "+policy, "1 changed")
+		s.launch(0, "apply --policy=none"+flags, "drops the policy "+policy, "1 changed")
 		s.launch(0, "plan --dry-run"+flags)
 		if strings.Contains(s.screen.String(), "policy") {
 			s.Errorf("the policy is still there:\n%s", s.screen)

@@ -17,6 +17,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -96,11 +97,22 @@ var subjects = []subject{
 	},
 }
 
-// newClusterSite returns a site whose account may also manage ConfigMaps, through a slow proxy.
+// newClusterSite returns a site whose account may also manage ConfigMaps, through a slow proxy, and has the shipped
+// right to list CRDs.
 func newClusterSite(t *testing.T, runtime tools.Runtime, repo map[string]string) *site {
 	s := newSite(t, runtime, repo)
 	s.useMirror(tools.Providers(t))
 	s.grant("deployer", rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"configmaps", "secrets"}, Verbs: []string{"*"}})
+	for name, rules := range kubetest.ManifestRules(t, "list-crds.yaml") {
+		meta, rbac := metav1.ObjectMeta{Name: name + "-" + s.namespace}, s.client.RbacV1()
+		_, err := rbac.ClusterRoles().Create(t.Context(), &rbacv1.ClusterRole{ObjectMeta: meta, Rules: rules}, metav1.CreateOptions{})
+		s.check(err)
+		_, err = rbac.ClusterRoleBindings().Create(t.Context(), &rbacv1.ClusterRoleBinding{
+			ObjectMeta: meta, RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: meta.Name},
+			Subjects: []rbacv1.Subject{{Kind: "ServiceAccount", Name: kubetest.JobAccount, Namespace: s.namespace}},
+		}, metav1.CreateOptions{})
+		s.check(err)
+	}
 	forward := s.server.Forward(t)
 	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {

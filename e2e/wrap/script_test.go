@@ -50,6 +50,9 @@ func TestScript(t *testing.T) {
 		}
 
 		asked := s.run(4, begin+planAndApply).says("probe_file.second")
+		if strings.Contains(asked.String(), "Error") {
+			t.Errorf("the recovery prints an error that a caller may take for its own\n%s", asked)
+		}
 		s.captf(advisedImport.FindString(asked.stderr.String()))
 		s.run(0, begin+planAndApply).isProtected().says("Apply complete! Resources: 0 added", "Outputs:\n\ncontent = \""+backends[backend].workspace+" one\"\nhidden = <sensitive>\n")
 		wantSame(t, "calls of the provider", []string{"create first\n", "create second\n"}, s.calls())
@@ -76,6 +79,7 @@ func TestScriptUndisturbed(t *testing.T) {
 			{"$TF plan -no-color -var content=one -detailed-exitcode", 0, true},
 			{"$TF apply -json -auto-approve -var-file prod.tfvars -var content=two -parallelism=1", 0, true},
 			{"cd ..; TF_CLI_ARGS_apply='-var content=lost' $TF -chdir=app apply -no-color -auto-approve -var-file=prod.tfvars", 0, false},
+			{"echo 'content = \"lost\"' >terraform.tfvars; TF_VAR_content=lost $TF apply -no-color -auto-approve -var content=three", 0, false},
 			{"$TF apply -no-color -auto-approve -var content=one -replace=probe_file.first -target=probe_file.first", 0, false},
 			{"$TF apply -no-color -auto-approve -input=false", 1, false},
 			{"$TF plan -no-color -destroy -var content=one -target=probe_file.second -out=plan; $TF apply -no-color plan", 0, false},

@@ -23,7 +23,7 @@ const ListRights = "the provider needs the rights to list these kinds and custom
 	"with them, the same command may finish"
 
 // Undeclared is the reason for a question with [cause.Object.Undeclared].
-const Undeclared = "the root module lacks this address: first run the operation recover with the killed run's root module and variables"
+const Undeclared = "the root module lacks this address: first run the operation recover with the killed run's root module and variables, or put it back for one run"
 
 // Answer is one way to settle a question.
 type Answer struct {

@@ -98,13 +98,15 @@ func (s *Settings) suffix(getenv func(string) string) string {
 				value = cmp.Or(value, s.Values[name])
 			}
 		}
+		if names[0] == "conn_str" || strings.Contains(value, "://") {
+			value = login().ReplaceAllString(value, "$1")
+		}
 		if value != "" {
-			fmt.Fprintf(hash, "%s=%q", names[0], login().ReplaceAllString(value, "$1"))
+			fmt.Fprintf(hash, "%s=%q", names[0], value)
 		}
 	}
 	return fmt.Sprintf("wrap-%.8x-%s", hash.Sum(nil), s.Kind)
 }
 
-// login matches the user and the password in a URL, or in a connection string of PostgreSQL. An @ elsewhere, as in the
-// key of an object, is part of a state's name.
+// login matches the user and the password in a URL, or in a connection string of PostgreSQL.
 var login = lazyregexp.New(`(://)[^/]*@|(?:^|[\s?&]+)(?:user|password)\s*=\s*(?:'(?:\\.|[^'])*'|[^\s&]*)`)

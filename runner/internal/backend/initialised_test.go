@@ -31,6 +31,8 @@ func TestEachStateHasOneName(t *testing.T) {
 		{{"s3", app + `, "workspace_key_prefix": "envs"`, "TF_WORKSPACE=prod"}},
 		{{"s3", `"bucket": "b", "key": "a@app"`, ""}},
 		{{"s3", `"bucket": "b", "key": "b@app"`, ""}},
+		{{"s3", `"bucket": "b", "key": "user=a/app"`, ""}},
+		{{"s3", `"bucket": "b", "key": "user=b/app"`, ""}},
 		{
 			{"s3", app + `, "endpoints": {"s3": "http://one", "iam": null}`, "AWS_ENDPOINT_URL_S3=http://overridden"},
 			{"s3", app + `, "endpoint": "http://one"`, ""}, {"s3", app, "AWS_ENDPOINT_URL=http://one"},

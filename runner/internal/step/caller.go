@@ -1,10 +1,12 @@
 package step
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"syscall"
 
 	"github.com/captf/captf-runner/runner/runtime"
@@ -14,6 +16,9 @@ import (
 type Caller struct {
 	Command, Environ []string // what it would have started without the runner
 	Out, Err         io.Writer
+
+	// Check, unless it is nil, is called before each command that may take the lock. Its error keeps that from starting.
+	Check func() error
 
 	ReadsJSON bool // Out gets the -json events of the command that changes resources, unchanged
 	Destroys  bool // it expects the closing line of a destroy, although the runner may apply a saved plan
@@ -30,7 +35,7 @@ func (c *Caller) RunAsGiven(stop *runtime.Stop, more ...string) (int, error) {
 	cmd := exec.Command(c.Command[0], append(c.Command[1:], more...)...)
 	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Environ, os.Stdin, c.Out, c.Err
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	err := stop.Cause()
+	err := cmp.Or(stop.Cause(), c.check())
 	if err == nil {
 		err = cmd.Start()
 	}
@@ -40,6 +45,19 @@ func (c *Caller) RunAsGiven(stop *runtime.Stop, more ...string) (int, error) {
 	defer stop.AfterFunc(func() { _ = cmd.Process.Signal(syscall.SIGTERM) })()
 	_ = cmd.Wait() // the exit code has all that matters
 	return cmd.ProcessState.ExitCode(), nil
+}
+
+func (c *Caller) check() error {
+	if c == nil || c.Check == nil {
+		return nil
+	}
+	return c.Check()
+}
+
+// hidesRefusal reports whether a command's error is the expected answer to a probe of the lock. A caller would take it
+// for the error of its own command.
+func (c *Caller) hidesRefusal(o Outcome) bool {
+	return c != nil && o.Name == LockProbe && slices.Contains([]runtime.Failure{runtime.FailureLocked, runtime.FailureConfig}, runtime.Classify(o.Exit, o.Output, false))
 }
 
 // MayRestart reports whether a command that changes resources may be started twice. A reader of -json expects the

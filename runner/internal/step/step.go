@@ -203,6 +203,9 @@ func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (Outcome
 
 // runOnce is [Runner.Run] without a second attempt.
 func (r *Runner) runOnce(ctx context.Context, c Command, observer Observer) (o Outcome, err error) {
+	if err := r.Caller.check(); err != nil {
+		return Outcome{Command: c}, err
+	}
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	rt := r.Runtime.WithDefaults(c.Env...)
@@ -228,7 +231,7 @@ func (r *Runner) runOnce(ctx context.Context, c Command, observer Observer) (o O
 	r.noteVersion(o.Output)
 	r.Report.Step(c.Name, o.Exit, c.Retries+1)
 	r.Report.Unsaved(o.Unsaved())
-	if !o.succeeded() {
+	if !o.succeeded() && !r.Caller.hidesRefusal(o) {
 		out.show(o.Output)
 	}
 	return r.End(o), nil

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"strconv"
 	"syscall"
 	"time"
 
@@ -21,6 +22,9 @@ type Supervisor struct {
 	Signals <-chan os.Signal // the first one stops the command
 	// StopTimeout returns how long a stop may take. It is called once the stop has begun, and may take its time.
 	StopTimeout func() time.Duration
+	// LimitsLinks makes that time hold for the wait for the links too. Otherwise a runtime that has stepped aside has
+	// until the pod is killed, as it would without wrap.
+	LimitsLinks bool
 	Log         *slog.Logger
 }
 
@@ -90,16 +94,40 @@ func (s Supervisor) stop(group int, signal syscall.Signal) {
 	}
 	inTime, expire := context.WithCancel(context.Background())
 	go func() { time.AfterFunc(s.StopTimeout()-time.Since(began), expire) }()
-	await := func(isDone func() bool) {
-		for !isDone() && inTime.Err() == nil {
-			time.Sleep(poll)
-		}
+	for f.has(stoppingFile) && !f.isIdle() && (inTime.Err() == nil || !s.LimitsLinks) {
+		time.Sleep(poll)
 	}
-	await(func() bool { return !f.has(stoppingFile) || f.isIdle() })
-	_ = unix.Kill(-group, signal)
+	for _, target := range sparingProviders(group) {
+		_ = unix.Kill(target, signal)
+	}
 	_ = os.Remove(f.path(stoppingFile)) // a trap of the command may still need the runtime
 	open()
-	await(func() bool { return unix.Kill(-group, 0) != nil })
+	for unix.Kill(-group, 0) == nil && inTime.Err() == nil {
+		time.Sleep(poll)
+	}
+}
+
+// sparingProviders returns the arguments for kill that reach a process group. That is the group itself, unless it has
+// providers, as when a runtime was called by its path. Those would die of the signal, and lose what they are creating.
+func sparingProviders(group int) (targets []int) {
+	hasProviders := false
+	entries, _ := os.ReadDir("/proc") // other systems have none
+	for _, entry := range entries {
+		pid, _ := strconv.Atoi(entry.Name())
+		if its, _ := unix.Getpgid(pid); pid == 0 || its != group {
+			continue
+		}
+		name, _ := os.ReadFile("/proc/" + entry.Name() + "/comm") // the first 15 bytes of the program's name
+		if string(name) == "terraform-provi\n" {
+			hasProviders = true
+		} else {
+			targets = append(targets, pid)
+		}
+	}
+	if hasProviders {
+		return targets
+	}
+	return []int{-group}
 }
 
 func (f Folder) isIdle() bool {

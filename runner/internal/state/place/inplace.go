@@ -21,9 +21,9 @@ func (p *Place) ChooseInitialised(dir *workdir.Dir) error {
 }
 
 // CheckStillSelected returns an error if another command has selected another workspace since
-// [Place.ChooseInitialised]. This command may have waited in between, which the bare runtime would not have done, and
-// must not apply its variables to that other state.
-func (p *Place) CheckStillSelected(context.Context) error {
+// [Place.ChooseInitialised]. The bare runtime reads the selection only once, and the runner's later commands must not
+// apply its variables to that other state.
+func (p *Place) CheckStillSelected() error {
 	if now := p.from.Selected(); now != p.from.Workspace {
 		return fmt.Errorf("another command has selected the workspace %q since this one began: commands that run at once need TF_WORKSPACE", now)
 	}

@@ -41,6 +41,7 @@ type inputs struct {
 	namesSpot bool
 	// dropsPolicy is true with --policy=none. remembersPolicy is true if Template.Policy is that of the last apply.
 	dropsPolicy, remembersPolicy bool
+	hadPolicy                    bool // the last apply has recorded a policy
 	// usesRecord is false with --keep-root=false. Nothing is then taken from the record of the last apply.
 	usesRecord bool
 	// backend is the backend block in the folder of -f. It is nil if there is none, or if its type is kubernetes.

@@ -74,6 +74,9 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 	if err == nil && in.folder != nil {
 		err = in.folder.addTo(&in, applied, now)
 	}
+	if err == nil && o.desired.Op == naming.Apply {
+		err = in.checkPolicyLasts(o.note)
+	}
 	err = cmp.Or(err, checkDestination(o.desired, in))
 	if err != nil {
 		return in.Template, nil, err

@@ -15,15 +15,16 @@ const noPolicy = "none"
 // takePolicy gives a plan or an apply the policy of the last apply, the parameter recorded, unless the command line has
 // --policy. It returns what the user has to know about a policy that differs from the recorded one, or "".
 func (in *inputs) takePolicy(recorded string) (note string, _ error) {
+	in.hadPolicy = recorded != ""
 	switch {
 	case in.dropsPolicy:
 		note = "warning: --policy=none passes no policy to the Job, but an image's CAPTF_POLICY still applies"
 		if recorded != "" {
-			note += "; this drops the policy " + recorded + " of the last apply"
+			note += "; an apply without --target drops the policy " + recorded + " of the last apply"
 		}
 	case in.Policy != "":
 		if in.Policy != recorded || !in.usesRecord {
-			note = "the stack does not remember --policy " + in.Policy + " yet: give it with each launch until an apply has recorded it"
+			note = "the stack does not remember --policy " + in.Policy + " yet: give it with each launch until an apply without --target has recorded it"
 		}
 	case recorded == "":
 	case !in.usesRecord:
@@ -33,6 +34,19 @@ func (in *inputs) takePolicy(recorded string) (note string, _ error) {
 		in.remembersPolicy = true
 	}
 	return note, nil
+}
+
+// checkPolicyLasts is for an apply, once it is known whether that is recorded. One that is not removes the record of the
+// last apply, and the policy with it. That is an error unless the command line shows that the user knows of the policy.
+func (in inputs) checkPolicyLasts(note func(string)) error {
+	switch {
+	case in.KeepApplied || !in.hadPolicy || in.dropsPolicy:
+	case in.remembersPolicy:
+		return cmdline.Usagef("this apply is not recorded, so the stack would forget its policy: give --policy %s with this launch and each later one, or --policy=none", in.Policy)
+	default:
+		note("warning: this apply is not recorded, so the stack forgets its policy: give --policy with each later launch")
+	}
+	return nil
 }
 
 // recordedPolicy returns the policy of the last recorded apply. last is the record that the launcher has chosen, or nil.

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 
 	"github.com/captf/captf-runner/internal/stored/rootslot"
+	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -21,6 +22,8 @@ import (
 func TestLaunchTakesThePolicyOfTheLastApply(t *testing.T) {
 	const with, without = `{"image":"stock","policy":"/old"}`, `{"image":"stock"}`
 	const unfinished = `{"image":"stock","unfinished":true}`
+	const root = `variable "token" { ephemeral = true }`
+	folder, transient := filetest.Tree(t, map[string]string{"main.tf": root}), filetest.Tree(t, map[string]string{"main.tf": root, "terraform.tfvars": `token = "t"`})
 	for name, tt := range map[string]struct {
 		// chosen is the record that the launcher gives, and stored is that of the last successful apply.
 		command, chosen, stored string
@@ -36,13 +39,15 @@ func TestLaunchTakesThePolicyOfTheLastApply(t *testing.T) {
 		"the first":               {"plan --policy /new", "", "", "/new", "does not remember --policy /new yet"},
 		"another":                 {"plan --policy /new", with, with, "/new", "does not remember --policy /new yet"},
 		"the same":                {"plan --policy /old", with, with, "/old", ""},
-		"none":                    {"apply --policy=none", with, with, "", "CAPTF_POLICY still applies; this drops the policy /old"},
+		"none":                    {"apply --policy=none", with, with, "", "CAPTF_POLICY still applies; an apply without --target drops the policy /old"},
 		"none, and none recorded": {"apply --policy=none", without, without, "", "CAPTF_POLICY still applies\n"},
 		"an outdated record":      {"apply", "", with, "/old", "as in an earlier apply: --policy /old"},
 		"an unfinished apply":     {"apply", unfinished, with, "/old", "--policy /old"},
 		"an unfinished first":     {"apply", `{"policy":"/old","unfinished":true}`, "", "/old", "as in the unfinished apply: --policy /old"},
 		"no use of the record":    {"apply --keep-root=false", with, with, "", "give --policy /old, or --policy=none"},
-		"no record is to be kept": {"apply --keep-root=false --policy /old", with, with, "/old", "does not remember"},
+		"no record is to be kept": {"apply --keep-root=false --policy /old", with, with, "/old", "the stack forgets its policy"},
+		"a folder to record":      {"apply -f " + folder, with, with, "/old", "--policy /old"},
+		"a folder not to record":  {"apply -f " + transient, with, with, "", "give --policy /old with this launch"},
 		"no record and no policy": {"apply --keep-root=false", without, without, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
