@@ -113,7 +113,8 @@ func TestWrapPassesCommandsOn(t *testing.T) {
 	if err := exec.Command("sh", "-c", "kill $(cat "+w.Dir+"/pid)").Run(); err != nil {
 		t.Errorf("the process in the background has not outlived wrap: %v", err)
 	}
-	startWrap(t, true, "tofu init; bin/tofu plan").ends(2, "nothing was protected")
+	startWrap(t, true, "tofu init; bin/tofu plan; true").ends(0, "nothing was protected", "called by its path")
+	startWrap(t, true, "tofu init; false").ends(1, "nothing was protected", "if init has failed")
 	startWrap(t, true, "kill -KILL $$").ends(137)
 	outside := startWrap(t, false, `echo "as $$"; exit 5`)
 	outside.ends(5, "runs without recovery", "this is no pod", "as "+strconv.Itoa(outside.Process.Pid))

@@ -31,14 +31,15 @@ func (b bareState) adviseOnLock(f lock.Finding, v lockView) (why, next string) {
 	case f.Verdict == lock.Alive:
 		return fmt.Sprintf("pod %s, which has its holder's name, is in phase %s", host, f.Pod), v.Next
 	case f.Verdict == lock.Stale:
-		return fmt.Sprintf("its holder, pod %s, is on record for this state, and has ended or is gone", host), handDown
+		return fmt.Sprintf("its holder, pod %s, is on record for this state, and has ended or is gone", host),
+			handDown + "; a Job under captf-runner wrap takes no such variable, and needs none"
 	case f.Pod == "":
 		why = v.Why
 	case f.Pod == lock.PodNotFound:
 		why = fmt.Sprintf("no pod has its holder's name %s: that is a pod that is gone, a workstation or another CI job", host)
 	default:
 		return fmt.Sprintf("pod %s has its holder's name, and has ended: %s; but only a Job with --unlock-stale records that it is the holder", host, f.Pod),
-			"unless another machine has that name, " + handDown
+			"unless another machine has that name, " + handDown + "; for a Job under captf-runner wrap, see the limits in docs/wrap.md instead"
 	}
 	return why, fmt.Sprintf("ask %s; only when you are certain that the holder is dead: if it was captf-runner, give its next run the variable %s; "+
 		"if it was Terraform or OpenTofu alone, as on a laptop: %s", unknownWhen(v.Who), variable, b.command("lock release", "--foreign --id", shell.Quote(v.ID)))

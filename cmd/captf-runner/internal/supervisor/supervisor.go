@@ -50,8 +50,11 @@ func (s Supervisor) Run(command []string) (code int, _ error) {
 		return result.ExitRetry, nil // not the command's code: Terragrunt exits with 0 although it has been cut off
 	}
 	if !f.has(workingFile) {
-		s.Log.Warn("nothing was protected, because no plan, apply or destroy has come through the links to tofu and terraform: " +
-			"a runtime that is called by its path runs without recovery")
+		hint := "a runtime that is called by its path runs without recovery"
+		if code != 0 {
+			hint = "if init has failed on a lock or a damaged state after a kill, the limits in docs/wrap.md say what to do"
+		}
+		s.Log.Warn("nothing was protected, because no plan, apply or destroy has come through the links to tofu and terraform: " + hint)
 	}
 	ends, _ := os.ReadFile(f.path(endsFile))
 	return exitCode(code, ends), nil

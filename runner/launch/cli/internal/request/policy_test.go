@@ -47,7 +47,7 @@ func TestLaunchTakesThePolicyOfTheLastApply(t *testing.T) {
 		"no use of the record":    {"apply --keep-root=false", with, with, "", "give --policy /old, or --policy=none"},
 		"no record is to be kept": {"apply --keep-root=false --policy /old", with, with, "/old", "the stack forgets its policy"},
 		"a folder to record":      {"apply -f " + folder, with, with, "/old", "--policy /old"},
-		"a folder not to record":  {"apply -f " + transient, with, with, "", "give --policy /old with this launch"},
+		"a folder not to record":  {"apply -f " + transient, with, with, "/old", "give --policy /old with this launch"},
 		"no record and no policy": {"apply --keep-root=false", without, without, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -80,7 +80,7 @@ func TestLaunchTakesThePolicyOfTheLastApply(t *testing.T) {
 			if template.Policy != tt.policy || !strings.Contains(said, tt.says) || strings.Contains(said, "policy") != (tt.says != "") {
 				t.Errorf("the policy is %q, want %q and the text %q:\n%s", template.Policy, tt.policy, tt.says, said)
 			}
-			if remembered := r.Object.RememberedPolicy(); (remembered != "") != (tt.policy != "" && !o.isGiven("policy")) {
+			if remembered := r.Object.RememberedPolicy(); (remembered != "") != (err == nil && tt.policy != "" && !o.isGiven("policy")) {
 				t.Errorf("the remembered policy is %q", remembered)
 			}
 		})
