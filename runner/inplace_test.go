@@ -235,6 +235,22 @@ func TestApplyOfTheOwnPlanGetsTheVariablesIfItsRuntimeComparesThem(t *testing.T)
 	}
 }
 
+// Without the relay, a save after each resource would make a large apply many times slower than the bare one.
+func TestStateInSecretsIsSavedAtIntervals(t *testing.T) {
+	const afterEach, everyThreeSeconds = "9223372037\n", "36028797018963971\n"
+	for given, want := range map[bool]string{false: everyThreeSeconds, true: afterEach} {
+		r := newScriptRun(t)
+		r.options.Checkpoint = given
+		r.write("version", "OpenTofu v1.11.5")
+		r.write("src/.terraform.lock.hcl", `provider "registry.opentofu.org/hashicorp/aws" {}`)
+		r.write("src/apply.sh", "echo $TF_STATE_PERSIST_INTERVAL >interval")
+		r.command("apply -auto-approve", 0, 0)
+		if got, _ := os.ReadFile(r.dir + "/src/interval"); string(got) != want {
+			t.Errorf("with --checkpoint=%t, the interval is %s", given, got)
+		}
+	}
+}
+
 func TestOutputsInPlaceAreMasked(t *testing.T) {
 	r := newScriptRun(t)
 	r.options.HideVars, r.environ = []string{"a"}, []string{"TF_VAR_a=not for the log"}

@@ -144,6 +144,8 @@ func profileOf(o Options, environ []string, pid int) profile {
 		p.checkpoints = recorder.CheckpointsNever
 	case o.Checkpoint || o.Stack != "":
 		p.checkpoints = recorder.CheckpointsAlways
+	case o.inPlace:
+		p.checkpoints = recorder.CheckpointsSparing
 	}
 	// The relay is a server in the runner, so a runtime that outlives a killed runner could no longer save the state
 	// through it. No process of a container outlives process 1, so the relay is safe there. A runner that is not

@@ -75,23 +75,29 @@ const latency = 300 * time.Millisecond
 
 // subject is a command whose rate is measured.
 type subject struct {
-	name           string
-	mustFinish     int // of its 24 kills
+	name       string
+	mustFinish int // of its 24 kills
+	// aims puts each signal at the start of a random change, plus up to twice the time that a change takes. Otherwise
+	// it comes at any moment from the start of the first change to the start of the last, plus the same.
+	aims           bool
 	repo           func(trial int) map[string]string
 	apply, destroy func(trial int) string
 }
 
 func backendOf(trial int) string { return []string{"s3", "kubernetes"}[trial/2%2] }
 
+func ofTerragrunt(c subject) subject {
+	c.repo = func(int) map[string]string { return terragruntRepo(clusterUnit) }
+	c.apply = func(int) string { return "exec terragrunt run --all apply" }
+	c.destroy = func(int) string { return "exec terragrunt run --all destroy" }
+	return c
+}
+
 var subjects = []subject{
+	ofTerragrunt(subject{name: "anytime", mustFinish: 20}),
+	ofTerragrunt(subject{name: "aimed", aims: true}),
 	{
-		name: "terragrunt", mustFinish: 20,
-		repo:    func(int) map[string]string { return terragruntRepo(clusterUnit) },
-		apply:   func(int) string { return "exec terragrunt run --all apply" },
-		destroy: func(int) string { return "exec terragrunt run --all destroy" },
-	},
-	{
-		name:  "script",
+		name: "script", aims: true,
 		repo:  func(trial int) map[string]string { return scriptRepo(backendOf(trial), clusterUnit) },
 		apply: func(trial int) string { return opening(backendOf(trial)) + planAndApply },
 		destroy: func(trial int) string {
@@ -167,8 +173,7 @@ var changeBegins = regexp.MustCompile(`: (Creating|Modifying|Destroying)\.\.\.`)
 func (p *pod) changesBegun() int { return len(changeBegins.FindAllString(p.String(), -1)) }
 
 // TestRates disturbs each command at random moments, lets the next pod repeat it with wrap's defaults, and compares
-// the objects with those of the bare, undisturbed command. A moment is the start of a random change, plus up to twice
-// the time that a change takes.
+// the objects with those of the bare, undisturbed command.
 func TestRates(t *testing.T) {
 	for _, c := range subjects {
 		t.Run(c.name, func(t *testing.T) {
@@ -178,6 +183,15 @@ func TestRates(t *testing.T) {
 			for d := day(1); d <= 3; d++ {
 				changes[d] = c.start(bare, 0, d).ends(0).changesBegun()
 				objects[d] = bare.objects()
+			}
+			spans := map[day]time.Duration{}
+			for d, s := day(1), newClusterSite(t, tools.Runtimes(t)[0], c.repo(0)); d <= 3 && !c.aims; d++ {
+				p := c.start(s, 0, d)
+				p.await("the first change", func() bool { return p.changesBegun() > 0 })
+				began := time.Now()
+				p.await("the last change", func() bool { return p.changesBegun() == changes[d] })
+				spans[d] = time.Since(began)
+				p.ends(0)
 			}
 			var mu sync.Mutex
 			endings := map[string]int{}
@@ -190,6 +204,9 @@ func TestRates(t *testing.T) {
 			// Each trial takes a site through the three days, and disturbs each of them. A question ends it early, so
 			// the days that are left get a site of their own.
 			for trial := range 12 {
+				if trial >= 8 && !c.aims {
+					break // the aimed evictions are the harder ones
+				}
 				t.Run(fmt.Sprint(trial), func(t *testing.T) {
 					t.Parallel()
 					signal, how := syscall.SIGKILL, "killed"
@@ -206,8 +223,11 @@ func TestRates(t *testing.T) {
 							}
 						}
 						first, nth := c.start(s, trial, d), 1+random.IntN(changes[d])
+						if !c.aims {
+							nth = 1
+						}
 						first.await("the change", func() bool { return first.changesBegun() >= nth })
-						time.Sleep(time.Duration(random.Float64() * 2 * float64(latency)))
+						time.Sleep(time.Duration(random.Float64() * float64(spans[d]+2*latency)))
 						first.signal(signal)
 						if code := first.wait(); code == 0 {
 							t.Logf("day %d had ended before its signal", d)

@@ -5,4 +5,3 @@ FROM debian:13-slim AS distribution
 FROM scratch
 COPY --from=distribution / /
 COPY --from=runtime /usr/local/bin/tofu /usr/local/bin/tofu
-ENV PATH=/usr/local/bin:/usr/bin:/bin

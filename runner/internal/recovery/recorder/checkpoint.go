@@ -128,10 +128,13 @@ const (
 	CheckpointsByProvider Checkpoints = iota // if the root has a provider that creates something outside the state
 	CheckpointsAlways
 	CheckpointsNever
+	// CheckpointsSparing is like CheckpointsByProvider, but saves a state in Secrets only at intervals. Without the
+	// relay, the runtime takes half a second for each such save.
+	CheckpointsSparing
 )
 
 func (r *Recorder) wantsCheckpoints(when Checkpoints) bool {
-	return when == CheckpointsAlways || (when == CheckpointsByProvider && createsOutside(r.Dir.Providers()))
+	return when == CheckpointsAlways || (when != CheckpointsNever && createsOutside(r.Dir.Providers()))
 }
 
 // RunCheckpointed runs an apply so that the runtime saves its state after every resource. It saves every few seconds
@@ -161,7 +164,8 @@ func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step
 	if inSecrets && c.Planned != nil {
 		size = max(size, plannedSize(r.Dir.Plan()))
 	}
-	if (c.Planned != nil || r.Steps.MayRestart()) && savesAfterEach(c.Planned, size) && !backend.Configured(r.Dir.Configured()).SuffersFromWrites() {
+	maySaveEach := (c.Planned != nil || r.Steps.MayRestart()) && !(inSecrets && when == CheckpointsSparing)
+	if maySaveEach && savesAfterEach(c.Planned, size) && !backend.Configured(r.Dir.Configured()).SuffersFromWrites() {
 		small := c
 		small.MaxPlanned = maxCheckpoints
 		if out, err := r.runSaving(ctx, small, 0, run); err != nil || !out.TooLarge() {
