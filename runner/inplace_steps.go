@@ -141,13 +141,18 @@ func (p *inPlace) change(ctx context.Context) error {
 	if err := p.operation.Run(ctx); err != nil || !p.caller.HasOutputs || p.given.JSON {
 		return err
 	}
-	err := p.steps.Read(ctx, step.Reading{Name: step.Output, Args: []string{"output", "-no-color"}}, func(out io.Reader) error {
-		text, err := io.ReadAll(out)
-		p.steps.Console.Relay("\nOutputs:\n\n"+strings.TrimSuffix(string(text), "\n"), false)
-		return err
-	})
-	if err != nil {
-		p.steps.Console.Warn("the apply has succeeded, but its outputs cannot be shown", "error", err)
+	text := p.caller.Outputs
+	if text == "" {
+		err := p.steps.Read(ctx, step.Reading{Name: step.Output, Args: []string{"output", "-no-color"}}, func(out io.Reader) error {
+			printed, err := io.ReadAll(out)
+			text = strings.TrimSuffix(string(printed), "\n")
+			return err
+		})
+		if err != nil {
+			p.steps.Console.Warn("the apply has succeeded, but its outputs cannot be shown", "error", err)
+			return nil
+		}
 	}
+	p.steps.Console.Relay("\nOutputs:\n\n"+text, false)
 	return nil
 }

@@ -42,7 +42,9 @@ resource "probe_file" "second" {
   content = "${terraform.workspace} ${probe_file.first.content}"
 }
 output "content" { value = probe_file.second.content }
-output "list" { value = tolist([var.content]) }
+output "list" { value = tolist([var.content, "a$${b} é \"q\" <\t"]) }
+output "nested" { value = { k = 1.5e30, "l m" = [true, -0.25], e = {}, f = [], m = tomap({ k = toset([10, 9]), l = toset([]) }) } }
+output "text" { value = var.content == "three" ? "two\nlines" : "one line" }
 output "hidden" {
   value     = "not shown"
   sensitive = true

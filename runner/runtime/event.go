@@ -80,6 +80,7 @@ type Counts struct {
 type Value struct {
 	Sensitive bool            `json:"sensitive"`
 	Value     json.RawMessage `json:"value"`
+	Type      json.RawMessage `json:"type,omitempty"`
 	Action    string          `json:"action,omitempty"` // only in a plan
 }
 

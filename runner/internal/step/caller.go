@@ -22,8 +22,10 @@ type Caller struct {
 
 	ReadsJSON bool // Out gets the -json events of the command that changes resources, unchanged
 	Destroys  bool // it expects the closing line of a destroy, although the runner may apply a saved plan
-	// HasOutputs is set once a command has reported outputs of the root module.
+	// HasOutputs is set once a command has reported outputs of the root module. Outputs is their text, or "" if only the
+	// runtime's command output can give that.
 	HasOutputs bool
+	Outputs    string
 }
 
 // RunAsGiven runs the caller's own command with its streams, and with these further arguments. It returns the exit
@@ -68,6 +70,9 @@ func (r *Runner) MayRestart() bool { return r.Caller == nil || !r.Caller.ReadsJS
 func (c *Caller) see(e runtime.Event) string {
 	if c == nil {
 		return e.Text()
+	}
+	if e.Type == "outputs" {
+		c.HasOutputs, c.Outputs = e.Outputs == nil, outputsText(e.Outputs) // a line that was too long has lost them
 	}
 	for _, output := range e.Outputs {
 		c.HasOutputs = output.Action == "" // only a plan names actions
