@@ -19,6 +19,7 @@ releases=(
 	beb5a56eac5144957a2c91fb4c39f72e442b553f
 	8acafcebc294f7398277a5a1a0d44afdbf759d74
 	0638ff915ad5a275b4487336871607b8c1415ebc
+	fa2ff6da200ad782bbdba2a7d0d8aec988619e08
 )
 [ "${FULL:-0}" != 0 ] || releases=("${releases[-1]}")
 
