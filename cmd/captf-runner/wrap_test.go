@@ -145,7 +145,7 @@ func TestWrapSparesTheProvidersInItsGroup(t *testing.T) {
 	w := startWrap(t, true, `
 		cp /bin/sh terraform-provider-a
 		trap 'echo the runtime has its signal' TERM
-		./terraform-provider-a -c 'echo ready; while [ -e saving ]; do sleep 0.02; done; echo created' &
+		TF_PLUGIN_MAGIC_COOKIE=1 ./terraform-provider-a -c 'echo ready; while [ -e saving ]; do sleep 0.02; done; echo created' &
 		wait; wait`)
 	w.awaits("ready")
 	_ = w.Process.Signal(syscall.SIGTERM)

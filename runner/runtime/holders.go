@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/captf/captf-runner/internal/proc"
 )
 
 // Holder is a process that has a file open which it inherited from the runner, see
@@ -45,7 +47,7 @@ func hasOpen(pid int, file string) bool {
 
 func newHolder(pid int) Holder {
 	name, _ := os.ReadFile(procFile(pid, "comm"))
-	return Holder{PID: pid, Name: string(bytes.TrimSpace(name)), parent: statOf(pid).parent, plugin: isPlugin(pid)}
+	return Holder{PID: pid, Name: string(bytes.TrimSpace(name)), parent: statOf(pid).parent, plugin: proc.IsPlugin(pid)}
 }
 
 // EndPlugins kills those holders of a file that are providers without a runtime, and returns them.

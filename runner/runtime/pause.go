@@ -2,11 +2,11 @@ package runtime
 
 import (
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
+
+	"github.com/captf/captf-runner/internal/proc"
 )
 
 const (
@@ -66,13 +66,12 @@ func (p process) interruptBetweenRequests(runtime *os.Process, ended <-chan stru
 // awaitPause waits until the providers in a process group have paused. A SIGSTOP takes effect only once the thread that
 // receives it gets a processor. Until then, the other threads go on, and would cancel their changes.
 func awaitPause(group int, limit time.Duration) {
-	isRunningProvider := func(pid int) bool {
-		stat := statOf(pid)
-		return stat.group == group && !stat.paused && isPlugin(pid) && providerOf(pid) != ""
-	}
 	deadline := time.Now().Add(limit)
-	for slices.ContainsFunc(processes(), isRunningProvider) && time.Now().Before(deadline) {
-		time.Sleep(10 * time.Millisecond)
+	providers, _ := proc.Group(group)
+	for pid := range providers {
+		for !statOf(pid).paused && proc.IsPlugin(pid) && time.Now().Before(deadline) { // one that has ended is no plugin
+			time.Sleep(10 * time.Millisecond)
+		}
 	}
 }
 
@@ -116,22 +115,11 @@ func (r *reader) endingPause(kill killProvider) {
 // killPlugins kills the processes of a provider, such as aws, in the runtime's process group, and reports whether there
 // were any. A provider has one process for each of its configurations.
 func killPlugins(group int, provider string) (killed bool) {
-	for _, pid := range processes() {
-		if statOf(pid).group == group && isPlugin(pid) && providerOf(pid) == provider {
+	providers, _ := proc.Group(group)
+	for pid, name := range providers {
+		if name == provider {
 			killed = syscall.Kill(pid, syscall.SIGKILL) == nil || killed
 		}
 	}
 	return killed
-}
-
-// providerOf returns aws for a process that was started as terraform-provider-aws_v6.0.0, and "" if it has no such name.
-func providerOf(pid int) string {
-	arguments, _ := os.ReadFile(procFile(pid, "cmdline")) // it may have ended
-	program, _, _ := strings.Cut(string(arguments), "\x00")
-	versioned, isProvider := strings.CutPrefix(filepath.Base(program), "terraform-provider-")
-	if !isProvider {
-		return ""
-	}
-	name, _, _ := strings.Cut(versioned, "_")
-	return name
 }

@@ -102,3 +102,5 @@ func TestOnlyTheNamedProviderOfTheRuntimeIsKilled(t *testing.T) {
 		}
 	}
 }
+
+const pluginCookie = "TF_PLUGIN_MAGIC_COOKIE="

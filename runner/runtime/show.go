@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	tfjson "github.com/hashicorp/terraform-json"
 
@@ -94,6 +95,9 @@ func (r *Runtime) capture(ctx context.Context, args []string, document io.Writer
 // killable is like capture for a command that changes nothing: it is killed, with its group, as
 // soon as ctx ends.
 func (r *Runtime) killable(ctx context.Context, args []string, document io.Writer) (Exit, *Output, error) {
+	if len(args) > 0 && slices.Contains([]string{"version", "state", "output"}, args[0]) {
+		r = r.WithDefaults(r.QueryEnv...)
+	}
 	stop := NewStop(0)
 	defer context.AfterFunc(ctx, func() { stop.Request(context.Cause(ctx)) })()
 	return r.WithStop(stop).capture(context.Background(), args, document)

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/captf/captf-runner/internal/proc"
 )
 
 // Work is what each process of the running command has done so far, by process ID, according to
@@ -38,7 +40,7 @@ func WorkSoFar() Work {
 	work := Work{}
 	for pid, s := range stats {
 		if groups[s.group] {
-			work[pid] = Done{Bytes: bytesOf(pid), CPU: s.cpu, Plugin: isPlugin(pid)}
+			work[pid] = Done{Bytes: bytesOf(pid), CPU: s.cpu, Plugin: proc.IsPlugin(pid)}
 		}
 	}
 	return work
@@ -71,11 +73,7 @@ func (w Work) Idle(since Work) bool {
 
 // bytesOf returns the number of bytes that a process has read and written.
 func bytesOf(pid int) (sum int64) {
-	io, err := os.ReadFile(procFile(pid, "io"))
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(string(io)) {
+	for line := range strings.Lines(proc.Read(pid, "io")) {
 		name, number, _ := strings.Cut(strings.TrimSpace(line), ": ")
 		if n, err := strconv.ParseInt(number, 10, 64); err == nil && (name == "rchar" || name == "wchar") {
 			sum += n

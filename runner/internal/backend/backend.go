@@ -15,14 +15,12 @@ import (
 	"context"
 	"errors"
 
-	"github.com/hashicorp/go-version"
-
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/text/advice"
+	"github.com/captf/captf-runner/internal/text/semver"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/lock"
-	"github.com/captf/captf-runner/runner/runtime"
 )
 
 // ErrUnanswered means that a request was accepted, and no answer came.
@@ -57,12 +55,12 @@ type Backend interface {
 
 // Header returns the lineage and the serial of the stored state. If only the runtime can reach the backend, it reads
 // them from the state that the function pull returns.
-func Header(ctx context.Context, b Backend, pull func(context.Context) ([]byte, runtime.Exit, error)) (tfstate.Header, error) {
+func Header(ctx context.Context, b Backend, pull func() ([]byte, error)) (tfstate.Header, error) {
 	header, err := b.Peek(ctx)
 	if !errors.Is(err, errors.ErrUnsupported) {
 		return header, err
 	}
-	state, _, err := pull(ctx)
+	state, err := pull()
 	return tfstate.ReadHeader(bytes.NewReader(state)), err
 }
 
@@ -141,6 +139,5 @@ func (Opaque) Release(_ context.Context, _ string, command UnlockFunc) (lock.Unl
 // CanChunk reports whether a runtime reads and writes a state of several Secrets.
 // A Terraform whose version cannot be parsed gets the benefit of the doubt.
 func CanChunk(tofu bool, release string) bool {
-	v, err := version.NewVersion(release)
-	return !tofu && (err != nil || v.Core().GreaterThanOrEqual(version.Must(version.NewVersion("1.6.0"))))
+	return !tofu && !semver.Before(release, "1.6")
 }

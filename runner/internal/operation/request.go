@@ -50,6 +50,7 @@ type Request struct {
 	GivenPlan string
 	// PlanVariables has the -var and -var-file arguments for the apply of a saved plan.
 	PlanVariables []string
+	asGiven       bool // see [Operation.PreferText]
 
 	ApproveOnce, KeepAsking, NoReceipts, StopOnUnknown bool
 	AdoptByName, AdvisesByName, StopOnSought           bool
@@ -90,8 +91,11 @@ func (r Request) commands(dir *workdir.Dir) []step.Command {
 	switch {
 	case r.GivenPlan != "" && r.Approval.needsPlan():
 		return []step.Command{show, applyPlan}
-	case r.GivenPlan != "": // it could not be read
+	case r.GivenPlan != "":
 		return []step.Command{applyPlan}
+	case r.asGiven && r.Approval.needsPlan():
+		plan.Quiet = true
+		return []step.Command{plan, show, change(step.Apply, runtime.Args.Apply)}
 	// The operation plan can have a policy too, but must not apply.
 	case r.Approval.needsPlan() && r.Op != naming.Plan:
 		// A plan without changes is applied too: that saves what its refresh found, and a new encryption.

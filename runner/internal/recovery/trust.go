@@ -2,11 +2,11 @@ package recovery
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/journal"
 )
@@ -62,7 +62,7 @@ func (r *Recovery) judgeTrust(ctx context.Context, j journal.Journal) (err error
 	r.trust = map[string]trust{}
 	var now journal.StateVersion
 	if slices.ContainsFunc(j.Runs, func(run journal.Run) bool { return run.Trusted != journal.StateVersion{} }) {
-		now, err = r.stateVersion(ctx)
+		now, err = r.StateVersion(ctx)
 	}
 	for _, run := range j.Runs {
 		r.trust[run.ID] = trustIn(run, now, r.Locks.ReleasedStale())
@@ -88,8 +88,10 @@ func (r *Recovery) triage(j journal.Journal, state tfstate.File) []finding {
 // because somebody may be waiting for that lock.
 func (r *Recovery) TrustReleased(ctx context.Context) {
 	if released := r.Locks.ReleasedStale(); released != "" && r.Recorder.Journal != nil {
-		now, _ := r.peek(ctx) // a backend that shows a lock's ID shows the version too
-		r.recordTrust(ctx, now, func(run journal.Run) bool { return run.Lock == released })
+		peeking, cancel := timeout.AfterStep(ctx, r.Steps.Stop)
+		defer cancel()
+		now, _ := r.Backend.Peek(peeking) // a backend that shows a lock's ID shows the version too
+		r.recordTrust(ctx, journal.StateVersion(now), func(run journal.Run) bool { return run.Lock == released })
 	}
 }
 
@@ -100,11 +102,11 @@ func (r *Recovery) KeepTrust(ctx context.Context) (written func()) {
 	if !slices.ContainsFunc(slices.Collect(maps.Values(r.trust)), trust.isUnchanged) {
 		return func() {}
 	}
-	before, _ := r.stateVersion(ctx) // if either read fails, a later run only trusts less
+	before, _ := r.StateVersion(ctx) // if either read fails, a later run only trusts less
 	waited := r.Steps.Budget.Used
 	return func() {
 		if r.Steps.Budget.Used == waited { // otherwise somebody else has had the lock in between
-			now, _ := r.stateVersion(ctx)
+			now, _ := r.StateVersion(ctx)
 			r.recordTrust(ctx, now, func(run journal.Run) bool { return trustIn(run, before, "").isUnchanged() })
 		}
 	}
@@ -120,19 +122,15 @@ func (r *Recovery) recordTrust(ctx context.Context, now journal.StateVersion, is
 	})
 }
 
-// stateVersion returns the lineage and the serial of the stored state. It returns zero if they cannot be read, and no
+// StateVersion returns the lineage and the serial of the stored state. It returns zero if they cannot be read, and no
 // record is trusted for that value. Only a failed pull is an error, because a peek fails for a missing state too.
-func (r *Recovery) stateVersion(ctx context.Context) (journal.StateVersion, error) {
-	if now, err := r.peek(ctx); !errors.Is(err, errors.ErrUnsupported) {
-		return now, nil
-	}
-	state, err := r.Pull(ctx)
-	return journal.StateVersion{Serial: state.Serial, Lineage: state.Lineage}, err
-}
-
-func (r *Recovery) peek(ctx context.Context) (journal.StateVersion, error) {
-	ctx, cancel := timeout.AfterStep(ctx, r.Steps.Stop)
+func (r *Recovery) StateVersion(ctx context.Context) (_ journal.StateVersion, err error) {
+	peeking, cancel := timeout.AfterStep(ctx, r.Steps.Stop)
 	defer cancel()
-	header, err := r.Backend.Peek(ctx)
+	header, _ := backend.Header(peeking, r.Backend, func() ([]byte, error) {
+		var state tfstate.File
+		state, err = r.Pull(ctx)
+		return state.Bytes, err
+	})
 	return journal.StateVersion(header), err
 }

@@ -172,7 +172,10 @@ const pullTime = 2 * time.Minute
 func (t *Tracker) stateVersion(ctx context.Context) (string, error) {
 	ctx, cancel := timeout.Share(ctx, t.Steps.Stop, pullTime, timeout.RequestShare)
 	defer cancel()
-	header, err := backend.Header(ctx, t.Backend, t.Steps.Runtime.PullState)
+	header, err := backend.Header(ctx, t.Backend, func() ([]byte, error) {
+		state, _, err := t.Steps.Runtime.PullState(ctx)
+		return state, err
+	})
 	if header.Serial == 0 { // a runtime may make up a lineage for a state that does not exist
 		header.Lineage = ""
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/step"
-	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -70,10 +69,7 @@ func (r *recording) readTriggers(ctx context.Context, c *step.Command) {
 	if len(r.triggered) == 0 && (c.Planned != nil || !r.Root.Mentions(triggerList())) {
 		return
 	}
-	ctx, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
-	defer cancel()
-	state, _, _ := r.Steps.Runtime.PullState(ctx)
-	r.fingerprints, _ = Fingerprints(r.run.ID, state)
+	r.fingerprints, _ = Fingerprints(r.run.ID, r.pull(ctx))
 }
 
 // planChange notes a planned change, and marks it if it is a replacement by replace_triggered_by. Call it only after

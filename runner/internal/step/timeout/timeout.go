@@ -29,8 +29,13 @@ type Bound func(context.Context, *runtime.Stop) (context.Context, context.Cancel
 // BeforeStep returns the context for a request that prepares a step. It ends after [Request], or as soon as the run is
 // asked to stop, since the step does not start then.
 func BeforeStep(ctx context.Context, stop *runtime.Stop) (context.Context, context.CancelFunc) {
+	return Within(ctx, stop, Request)
+}
+
+// Within is [BeforeStep] for work that may take as long as d.
+func Within(ctx context.Context, stop *runtime.Stop, d time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancelStop := stop.Context(ctx)
-	ctx, cancel := context.WithTimeout(ctx, Request)
+	ctx, cancel := context.WithTimeout(ctx, d)
 	return ctx, func() { cancel(); cancelStop() }
 }
 

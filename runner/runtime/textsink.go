@@ -1,0 +1,54 @@
+package runtime
+
+import (
+	"io"
+	"slices"
+
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// textSink is a [Sink] for an apply without -json, which derives the events from the text. This package reads only the
+// errors. All lines that the sink gets are from standard output, and without colours.
+type textSink interface {
+	// Follow is called before the start, with the function that takes the events. It returns the command's standard
+	// input, and the writer that gets its standard error as [Runtime.Echo] gets its output.
+	Follow(emit func(Event)) (io.Reader, io.Writer)
+	// Parse returns the event for a line, and has no other effect.
+	Parse(line string) Event
+	// Take gets each line, and reports false if that may be part of an error.
+	Take(line string) bool
+	// End follows the last line. hasFailed is true if the command has come to its own end with errors.
+	End(hasFailed bool)
+}
+
+// readText lets a sink read the streams of a command. Call the returned function once both are flushed.
+//
+// Errors are read from both streams, because a script around the runtime may merge them. They are held back until the
+// end, because standard error may be ahead, and a change that follows the last error would look as if it were cut off.
+func (r *reader) readText(sink textSink, stdout, stderr *stream) (end func()) {
+	var held [2][]Event
+	for i, s := range []*stream{stdout, stderr} {
+		s.readable = &readable{event: func(e Event) {
+			if e.Level == "error" {
+				held[i] = append(held[i], e)
+			}
+		}}
+		s.lines.each = func(raw []byte) {
+			line := []byte(result.Plain(string(raw)))
+			if s.dump.inside { // a printed state has to keep every byte
+				line = raw
+			}
+			isTaken := s == stdout && sink.Take(string(line)) || s.dump.take(line) || s.readable.take(string(unframed(line)))
+			if !isTaken && s == stderr { // standard output has the diff, whose values must not pass for a failure's words
+				r.text(line)
+			}
+		}
+	}
+	return func() {
+		errors := append(held[0], held[1]...)
+		sink.End(slices.ContainsFunc(errors, func(e Event) bool { return !beforeEnd[e.Diagnostic.Summary] }))
+		for _, e := range errors {
+			r.event(e)
+		}
+	}
+}
