@@ -137,7 +137,10 @@ func watchSignals(signals chan os.Signal, stop *runtime.Stop, log *slog.Logger) 
 	go func() {
 		for s := range signals {
 			if stop.Request(received{s}) {
-				left := time.Until(stop.Deadline()).Round(time.Second)
+				left := time.Until(stop.Deadline()).Round(time.Second).String()
+				if stop.Patient {
+					left = "the pod's grace period"
+				}
 				log.Warn("asked to stop: the running step ends its work and saves the state", "signal", s.String(), "for at most", left)
 				continue
 			}

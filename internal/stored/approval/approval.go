@@ -38,6 +38,9 @@ type Ledger struct {
 	// Judged is true from the moment that a plan with -out under captf-runner wrap has judged CutOff and Actions as an
 	// apply would, until the next apply changes something. An older program drops the field, so it is planned again.
 	Judged bool `json:"judged,omitempty"`
+	// PlanNotes has a note on each of the last plans with -out under captf-runner wrap, oldest first, for an apply in
+	// another pod. Each is sealed with its plan file; see package plannote. An older program drops the field.
+	PlanNotes [][]byte `json:"planNotes,omitempty"`
 }
 
 // Unjudged reports whether an interrupted update or action may still make an apply wait or stop.
@@ -94,7 +97,8 @@ func shortened(hash string) string { return fmt.Sprintf("%.16s", digits(hash)) }
 
 // Clone returns a copy of r. The copy's fields, and the fields of its Last, can be set without changing r.
 func (r *Ledger) Clone() Ledger {
-	clone := Ledger{Used: slices.Clone(r.Used), Generation: r.Generation, CutOff: maps.Clone(r.CutOff), Actions: slices.Clone(r.Actions), Judged: r.Judged}
+	clone := *r
+	clone.Used, clone.CutOff, clone.Actions, clone.PlanNotes = slices.Clone(r.Used), maps.Clone(r.CutOff), slices.Clone(r.Actions), slices.Clone(r.PlanNotes)
 	if r.Last != nil {
 		clone.Last = new(*r.Last)
 	}

@@ -40,7 +40,8 @@ func (o *Operation) RecoverForPlan(ctx context.Context) error {
 // PlanAgain returns the failure of a saved plan that does not account for an interrupted apply.
 func PlanAgain() error {
 	return failure.New(result.ReasonRecovery, step.Recover,
-		errors.New("nothing was changed, because an earlier apply was interrupted, and the saved plan may not know what it has done: plan again with -out, and apply that plan"))
+		errors.New("nothing was changed, because an earlier apply was interrupted, and the saved plan may not know what it has done: "+
+			"plan again with -out, under wrap and without -lock=false, and apply that plan"))
 }
 
 // AdmitPlan takes the place of [Operation.Recover] if the run applies [Request.GivenPlan].

@@ -7,9 +7,9 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// textSink is a [Sink] for an apply without -json, which derives the events from the text. This package reads only the
+// textReader is a [Sink] for an apply without -json, which derives the events from the text. This package reads only the
 // errors. All lines that the sink gets are from standard output, and without colours.
-type textSink interface {
+type textReader interface {
 	// Follow is called before the start, with the function that takes the events. It returns the command's standard
 	// input, and the writer that gets its standard error as [Runtime.Echo] gets its output.
 	Follow(emit func(Event)) (io.Reader, io.Writer)
@@ -25,7 +25,7 @@ type textSink interface {
 //
 // Errors are read from both streams, because a script around the runtime may merge them. They are held back until the
 // end, because standard error may be ahead, and a change that follows the last error would look as if it were cut off.
-func (r *reader) readText(sink textSink, stdout, stderr *stream) (end func()) {
+func (r *reader) readText(sink textReader, stdout, stderr *stream) (end func()) {
 	var held [2][]Event
 	for i, s := range []*stream{stdout, stderr} {
 		s.readable = &readable{event: func(e Event) {
