@@ -30,7 +30,8 @@ dir=${1#-chdir=}; shift
 [ "$1" = version ] || echo "$* ${TF_CLI_ARGS:+with TF_CLI_ARGS}" >>"$dir/../calls"
 for arg; do case $arg in -out=/*) echo plan >"${arg#-out=}" ;; -out=*) echo plan >"$dir/${arg#-out=}" ;; esac; done
 case $1 in
-state) echo '{"version": 4, "serial": 1, "lineage": "l"}' ;;
+state) echo "$TF_REATTACH_PROVIDERS" >"$dir/../running"; echo '{"version": 4, "serial": 1, "lineage": "l"}' ;;
+force-unlock) [ ! -p "$dir/../unlock" ] || cat "$dir/../unlock" ;;
 show) echo '{"format_version": "1.2"}' ;;
 plan) [ ! -e "$dir/plan.sh" ] || { cd "$dir"; . ./plan.sh; } ;;
 output) echo 'a = "not for the log"' ;;
@@ -55,7 +56,8 @@ func newScriptRun(t *testing.T) *scriptRun {
 	if err := os.Chmod(r.dir+"/tofu", 0o755); err != nil {
 		t.Fatal(err)
 	}
-	r.options = Options{Bin: []string{r.dir + "/tofu"}, Workdir: t.TempDir(), UnlockStale: true, StopOnUnknown: true, KeepDiff: true}
+	// Behind /bin/sh, the stub does not count as a script around the runtime.
+	r.options = Options{Bin: []string{"/bin/sh", r.dir + "/tofu"}, Workdir: t.TempDir(), UnlockStale: true, StopOnUnknown: true, KeepDiff: true}
 	return r
 }
 
@@ -101,6 +103,7 @@ func TestPlanInPlaceLeavesTheLockOfAnUnfinishedApply(t *testing.T) {
 	for name, leave := range map[string]func(*scriptRun){"a create": (*scriptRun).killedCreate, "an update": (*scriptRun).killedUpdate} {
 		t.Run(name, func(t *testing.T) {
 			r := newScriptRun(t)
+			r.command("plan -out=saved", 0, 0)
 			r.deadLock()
 			leave(r)
 			if calls := r.command("plan -detailed-exitcode", 2, 0); !slices.Equal(calls, []string{"plan -detailed-exitcode -lock=false"}) {
@@ -130,6 +133,7 @@ func TestSavedPlanNeedsARecoveryBeforeIt(t *testing.T) {
 	}
 
 	r = newScriptRun(t)
+	r.command("plan -out=saved", 0, 0)
 	r.killedUpdate()
 	r.command("apply saved", 1, result.ExitPerson)
 	r.command("plan -out=saved -var a=1", 0, 0)
@@ -152,6 +156,7 @@ func TestCommandStepsAsideAndReleasesNothing(t *testing.T) {
 		"not a regular file": {" -var-file=/dev/null", func(*scriptRun) {}},
 		"TF_VAR_a":           {"", func(r *scriptRun) { r.write("src/main.tf", `variable "a" { const = true }`) }},
 		"local":              {"", func(r *scriptRun) { r.write("src/.terraform/terraform.tfstate", "") }},
+		"this is 1.3.9":      {"", func(r *scriptRun) { r.write("version", "Terraform v1.3.9") }},
 		"get pods":           {"", func(r *scriptRun) { r.Fail("GET pods/me", http.StatusForbidden) }},
 		"Forbidden":          {"", func(r *scriptRun) { r.Fail("GET secrets/"+naming.JournalSecret("s"), http.StatusForbidden) }},
 	} {
@@ -229,6 +234,7 @@ func TestApplyOfTheOwnPlanGetsTheVariablesIfItsRuntimeComparesThem(t *testing.T)
 	for release, want := range map[string]bool{"OpenTofu v1.11.5": true, "OpenTofu v1.9.1": false, "Terraform v1.15.5": false} {
 		r := newScriptRun(t)
 		r.write("version", release)
+		r.environ = []string{"TF_LOG=error"}
 		if calls := r.command("apply -auto-approve -var a=1", 0, 0); has(calls, "apply -var=a=1") != want {
 			t.Errorf("%s gets the commands %q", release, calls)
 		}
@@ -251,13 +257,15 @@ func TestStateInSecretsIsSavedAtIntervals(t *testing.T) {
 	}
 }
 
-func TestOutputsInPlaceAreMasked(t *testing.T) {
-	r := newScriptRun(t)
-	r.options.HideVars, r.environ = []string{"a"}, []string{"TF_VAR_a=not for the log"}
-	r.write("src/apply.sh", `echo '{"type": "outputs", "outputs": {"a": {"value": 1}}}'`)
-	r.command("apply -auto-approve", 0, 0)
-	if !strings.Contains(r.stdout, "Outputs:\n\na = ") || strings.Contains(r.stdout, "for the log") {
-		t.Errorf("standard output has %q", r.stdout)
+func TestOutputsInPlaceAreMaskedOnlyWithHideVar(t *testing.T) {
+	for _, hidden := range [][]string{{"a"}, nil} {
+		r := newScriptRun(t)
+		r.options.HideVars, r.environ = hidden, []string{"TF_VAR_a=not for the log", "AWS_SECRET_ACCESS_KEY=for the log"}
+		r.write("src/apply.sh", `echo '{"type": "outputs", "outputs": {"a": {"value": 1}}}'`)
+		r.command("apply -auto-approve", 0, 0)
+		if !strings.Contains(r.stdout, "Outputs:\n\na = ") || strings.Contains(r.stdout, `"not `) != (hidden == nil) || strings.Contains(r.stdout, "for the log") != (hidden == nil) {
+			t.Errorf("with --hide-var %q, standard output has %q", hidden, r.stdout)
+		}
 	}
 }
 
@@ -269,7 +277,7 @@ func TestSavedPlanStepsAside(t *testing.T) {
 		if slices.Contains(r.command(bare, 0, 0), bare) {
 			t.Error("it has stepped aside, although nothing was interrupted")
 		}
-		r.killedUpdate()
+		r.killedCreate()
 		if calls := r.command(bare, 0, 0); !slices.Equal(calls, []string{bare}) {
 			t.Errorf("the commands are %q", calls)
 		}
@@ -285,9 +293,11 @@ func TestSavedPlanStepsAside(t *testing.T) {
 }
 
 func TestProvisionersBackgroundOutlivesOnlyAnOrderlyEnd(t *testing.T) {
-	for end, isAlive := range map[string]bool{"exit 1": true, "kill -KILL $$": false} {
+	for end, isAlive := range map[string]bool{"apply: exit 1": true, "apply: kill -KILL $$": false, "apply: exit 2": false, "plan: exit 2": true} {
 		r := newScriptRun(t)
-		r.write("src/apply.sh", `(until [ -e ask ]; do sleep 0.01; done; touch answer) >/dev/null 2>&1 & `+end)
+		command, last, _ := strings.Cut(end, ": ")
+		r.write("src/apply.sh", "exit 1")
+		r.write("src/"+command+".sh", `(until [ -e ask ]; do sleep 0.01; done; touch answer) >/dev/null 2>&1 & `+last)
 		r.command("apply -auto-approve", 1, result.ExitFailed)
 		r.write("src/ask", "")
 		answered := false

@@ -61,7 +61,7 @@ esac
 `
 
 func startWrap(t *testing.T, inPod bool, script string, flags ...string) *wrapped {
-	dir := filetest.Tree(t, map[string]string{"bin/tofu": tofuStub, "saving": "", "tmp/keep": ""})
+	dir := filetest.Tree(t, map[string]string{"bin/tofu": tofuStub, "saving": "", "tmp/keep": "", ".terraform/terraform.tfstate": `{"backend": {"type": "s3"}}`})
 	if err := os.Chmod(dir+"/bin/tofu", 0o755); err != nil {
 		t.Fatal(err)
 	}

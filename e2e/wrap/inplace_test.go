@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -28,6 +29,7 @@ func TestStepsAside(t *testing.T) {
 		"an answer":          {"s3", "echo yes | $TF apply -var content=one", "-auto-approve"},
 		"a pipe":             {"s3", `bash -c '$TF apply -auto-approve -var-file=<(cat prod.tfvars)'`, "not a regular file"},
 		"standard input":     {"s3", `$TF apply -auto-approve -var-file=/dev/stdin <prod.tfvars`, "not a regular file"},
+		"an inherited file":  {"s3", `$TF apply -auto-approve -var-file=/dev/fd/3 3<prod.tfvars`, "not a regular file"},
 		"a local state":      {"s3", "rm -r backend.tf .terraform; $TF init >/dev/null; " + apply, "local"},
 		"a read-only root":   {"s3", "mount -o bind,ro . .; cd $PWD; " + apply, "could not write"},
 		"another workspace":  {"kubernetes", "$TF workspace new other; " + apply, "workspace default"},
@@ -138,8 +140,14 @@ func TestWorkspacesShareAFolder(t *testing.T) {
 	s.wantNothingLeft()
 }
 
-// The bucket refuses the state from the first change on.
 func TestUnsavedStateIsRescued(t *testing.T) {
+	t.Run("undisturbed", func(t *testing.T) { rescueUnsavedState(t, false) })
+	t.Run("evicted", func(t *testing.T) { rescueUnsavedState(t, true) })
+}
+
+// rescueUnsavedState lets the bucket refuse the state during the last change.
+func rescueUnsavedState(t *testing.T, evicts bool) {
+	t.Parallel()
 	s, begin := newSite(t, tools.Runtimes(t)[0], scriptRepo("s3", twoFiles)), opening("s3")
 	var refuses atomic.Bool
 	at := slices.IndexFunc(s.env, func(pair string) bool { return strings.HasPrefix(pair, "AWS_ENDPOINT_URL_S3=") })
@@ -155,12 +163,19 @@ func TestUnsavedStateIsRescued(t *testing.T) {
 	defer proxy.Close()
 	s.env[at] = "AWS_ENDPOINT_URL_S3=" + proxy.URL
 	s.flags = []string{"--checkpoint=false"}
-	reached, open := s.gate("before-create-first")
+	s.repo["app/main.tf"] = stubbornFiles
+	reached, open := s.gate("before-create-second")
 	p := s.start(begin + "$TF apply -auto-approve -var content=one")
 	reached(p)
 	refuses.Store(true)
+	code := 4
+	if evicts {
+		p.evict()
+		time.Sleep(21 * time.Second) // the rescue begins when all of the stop timeout has passed
+		code = 3
+	}
 	open()
-	p.ends(4).says("the state of this run is in Secret", "the next apply pushes it")
+	p.ends(code).says("the state of this run is in Secret", "the next apply pushes it")
 	if !harness.Exists(p.checkout + "/app/errored.tfstate") {
 		t.Error("the script misses the errored.tfstate that the bare runtime leaves")
 	}

@@ -3,15 +3,12 @@
 package wrap
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -19,7 +16,6 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/yaml"
 
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
@@ -112,16 +108,7 @@ func newClusterSite(t *testing.T, runtime tools.Runtime, repo map[string]string)
 	s := newSite(t, runtime, repo)
 	s.useMirror(tools.Providers(t))
 	s.grant("deployer", rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"configmaps", "secrets"}, Verbs: []string{"*"}})
-	manifest, err := os.ReadFile("../../deploy/list-crds.yaml")
-	s.check(err)
-	ours := strings.NewReplacer("captf-list-crds", s.namespace, "namespace: demo", "namespace: "+s.namespace)
-	documents := strings.Split(ours.Replace(string(manifest)), "---\n")
-	role, binding := &rbacv1.ClusterRole{}, &rbacv1.ClusterRoleBinding{}
-	s.check(errors.Join(yaml.Unmarshal([]byte(documents[0]), role), yaml.Unmarshal([]byte(documents[1]), binding)))
-	_, err = s.client.RbacV1().ClusterRoles().Create(t.Context(), role, metav1.CreateOptions{})
-	s.check(err)
-	_, err = s.client.RbacV1().ClusterRoleBindings().Create(t.Context(), binding, metav1.CreateOptions{})
-	s.check(err)
+	s.grantListCRDs()
 	forward := s.server.Forward(t)
 	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {

@@ -60,10 +60,13 @@ func TestScript(t *testing.T) {
 	})
 }
 
-// varying matches what differs between two runs of a script, and what a runtime prints only for the looks.
-var varying = regexp.MustCompile(`(?m)/tmp/\S+/world|after \d+s|"@timestamp":"[^"]*"|"elapsed_seconds":\d+|^(Acquiring|Releasing) state lock.*\n|^.*"state_lock_.*\n|^\S+: Plan to \w+\n|^\s*\n`)
+// varying matches what differs between two runs of a script: paths, times, and the lines that only a slow machine prints.
+var varying = regexp.MustCompile(`(?m)/tmp/\S+/world|after \d+s|"@timestamp":"[^"]*"|"elapsed_seconds":\d+|(Acquiring|Releasing) state lock.*\n|^.*("state_lock_|: Still \w+ing).*\n`)
 
-func steady(text string) string { return varying.ReplaceAllString(text, "") }
+// streams returns a pod's standard output and standard error, without what varies.
+func (p *pod) streams() []string {
+	return []string{varying.ReplaceAllString(p.stdout.String(), ""), varying.ReplaceAllString(p.stderr.String(), "")}
+}
 
 func TestScriptUndisturbed(t *testing.T) {
 	onEachBackend(t, func(t *testing.T, backend string, runtime tools.Runtime) {
@@ -72,28 +75,22 @@ func TestScriptUndisturbed(t *testing.T) {
 		for _, step := range []struct {
 			script string
 			code   int
-			exact  bool // all of standard output has to be the same
 		}{
-			{"$TF plan -no-color -var content=one -detailed-exitcode", 2, true},
-			{planAndApply, 0, true},
-			{"$TF plan -no-color -var content=one -detailed-exitcode", 0, true},
-			{"$TF apply -json -auto-approve -var-file prod.tfvars -var content=two -parallelism=1", 0, true},
-			{"cd ..; TF_CLI_ARGS_apply='-var content=lost' $TF -chdir=app apply -no-color -auto-approve -var-file=prod.tfvars", 0, false},
-			{"echo 'content = \"lost\"' >terraform.tfvars; TF_VAR_content=lost $TF apply -no-color -auto-approve -var content=three", 0, false},
-			{"$TF apply -no-color -auto-approve -var content=one -replace=probe_file.first -target=probe_file.first", 0, false},
-			{"$TF apply -no-color -auto-approve -input=false", 1, false},
-			{"$TF plan -no-color -destroy -var content=one -target=probe_file.second -out=plan; $TF apply -no-color plan", 0, false},
-			{"$TF destroy -no-color -auto-approve -var content=one", 0, false},
+			{"$TF plan -no-color -var content=one -detailed-exitcode", 2},
+			{planAndApply, 0},
+			{"$TF plan -no-color -var content=one -detailed-exitcode", 0},
+			{"$TF apply -json -auto-approve -var-file prod.tfvars -var content=two -parallelism=1", 0},
+			{"cd ..; TF_CLI_ARGS_apply='-var content=lost' $TF -chdir=app apply -no-color -auto-approve -var-file=prod.tfvars", 0},
+			{"echo 'content = \"lost\"' >terraform.tfvars; TF_VAR_content=lost $TF apply -no-color -auto-approve -var content=three", 0},
+			{"$TF apply -no-color -auto-approve -var content=one -replace=probe_file.first -target=probe_file.first", 0},
+			{"$TF apply -no-color -auto-approve -input=false", 1},
+			{"$TF refresh -var content=one; $TF apply -refresh-only -auto-approve -var content=one", 0},
+			{"echo answered | flock . $TF apply -auto-approve", 0},
+			{"$TF plan -no-color -destroy -var content=one -target=probe_file.second -out=plan; $TF apply -no-color plan", 0},
+			{"$TF destroy -no-color -auto-approve -var content=one", 0},
 		} {
 			want, got := bare.run(step.code, opening(backend)+step.script), s.run(step.code, opening(backend)+step.script).isProtected()
-			if step.exact {
-				wantSame(t, step.script, steady(want.stdout.String()), steady(got.stdout.String()))
-			}
-			wantSame(t, step.script, closing.FindAllString(want.stdout.String(), -1), closing.FindAllString(got.stdout.String(), -1))
-			wantSame(t, step.script+": errors", errorLine.FindAllString(want.stderr.String(), -1), errorLine.FindAllString(got.stderr.String(), -1))
-			if step.code == 0 && got.stderr.String() != "" {
-				t.Errorf("%s writes to standard error\n%s", step.script, got)
-			}
+			wantSame(t, step.script, want.streams(), got.streams())
 			wantSame(t, "calls of the provider", bare.calls(), s.calls())
 			wantSame(t, "states", bare.states(), s.states())
 			wantSame(t, "files of the checkout", filesIn(want.checkout), filesIn(got.checkout))
@@ -101,11 +98,6 @@ func TestScriptUndisturbed(t *testing.T) {
 		}
 	})
 }
-
-var (
-	closing   = regexp.MustCompile(`(?m)^(Plan: |\w+ complete! |  # |No changes|Outputs:(?s:.*)).*$`)
-	errorLine = regexp.MustCompile(`(?m)^Error: .*$`)
-)
 
 // The script's tunnel has to outlive the save, also that of a command that has stepped aside.
 func TestEviction(t *testing.T) {

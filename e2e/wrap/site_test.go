@@ -25,6 +25,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/s3test"
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -89,8 +90,28 @@ func (s *site) write(path, text string) {
 	s.check(os.WriteFile(path, []byte(text), 0o644))
 }
 
-func (s *site) useMirror(mirror string) {
-	s.write(s.path("cli.tfrc"), fmt.Sprintf("provider_installation {\n  filesystem_mirror { path = %q }\n}\n", mirror))
+func (s *site) useMirror(mirrors ...string) {
+	blocks := ""
+	for _, mirror := range mirrors {
+		blocks += fmt.Sprintf("  filesystem_mirror { path = %q }\n", mirror)
+	}
+	s.write(s.path("cli.tfrc"), "provider_installation {\n"+blocks+"}\n")
+}
+
+// useShim puts a bash script in the runtime's place. It runs these lines for an apply or a destroy, with the runtime in
+// $real.
+func (s *site) useShim(lines string) {
+	shim := s.path("bin/" + s.runtime.Name)
+	s.check(os.Remove(shim))
+	text := fmt.Sprintf("#!/bin/bash\nset -o pipefail\nreal=%q\ncase $1 in apply | destroy) ;; *) exec $real \"$@\" ;; esac\n%s\n", s.runtime.Path, lines)
+	s.check(os.WriteFile(shim, []byte(text), 0o755))
+}
+
+// bareAndWrapped runs a scenario on a site without wrap and on one with it. Both have to return the same.
+func bareAndWrapped(t *testing.T, runtime tools.Runtime, repo map[string]string, scenario func(*site) []string) {
+	bare := newSite(t, runtime, repo)
+	bare.isBare = true
+	wantSame(t, "the outcome", scenario(bare), scenario(newSite(t, runtime, repo)))
 }
 
 // grant gives the pods' account a Role.
@@ -127,7 +148,7 @@ func (s *site) start(script string) *pod {
 func (s *site) startCommand(command ...string) *pod {
 	s.Helper()
 	core := s.client.CoreV1()
-	spec := corev1.PodSpec{ServiceAccountName: kubetest.JobAccount, TerminationGracePeriodSeconds: new(int64(600)), Containers: []corev1.Container{{Name: "main", Image: "theirs"}}}
+	spec := corev1.PodSpec{ServiceAccountName: kubetest.JobAccount, TerminationGracePeriodSeconds: new(int64(gracePeriod.Seconds())), Containers: []corev1.Container{{Name: "main", Image: "theirs"}}}
 	made, err := core.Pods(s.namespace).Create(s.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{GenerateName: "job-"}, Spec: spec}, metav1.CreateOptions{})
 	s.check(err)
 	bound := authenticationv1.TokenRequestSpec{BoundObjectRef: &authenticationv1.BoundObjectReference{APIVersion: "v1", Kind: "Pod", Name: made.Name, UID: made.UID}}
@@ -209,6 +230,26 @@ func (p *pod) signal(signal syscall.Signal) {
 	}
 }
 
+// gracePeriod is the default of Kubernetes.
+const gracePeriod = 30 * time.Second
+
+// evict sends the pod SIGTERM, and SIGKILL after the grace period. It does not wait.
+func (p *pod) evict() {
+	p.signal(syscall.SIGTERM)
+	go func() {
+		select {
+		case <-p.ended:
+		case <-time.After(gracePeriod):
+			p.signal(syscall.SIGKILL)
+		}
+	}()
+}
+
+func (p *pod) awaitText(text string) {
+	p.Helper()
+	p.await(text, func() bool { return strings.Contains(p.String(), text) })
+}
+
 func (p *pod) kill() {
 	p.Helper()
 	p.signal(syscall.SIGKILL)
@@ -282,7 +323,8 @@ func filesIn(dir string) (names []string) {
 	return names
 }
 
-// leftInCluster returns the Leases that are held, and the Secrets other than states.
+// leftInCluster returns the Leases that are held, and the Secrets other than states. It leaves out a record that
+// has only the notes of plans which were never applied.
 func (s *site) leftInCluster() (names []string) {
 	leases, err := s.client.CoordinationV1().Leases(s.namespace).List(s.Context(), metav1.ListOptions{})
 	s.check(err)
@@ -294,7 +336,11 @@ func (s *site) leftInCluster() (names []string) {
 	secrets, err := s.client.CoreV1().Secrets(s.namespace).List(s.Context(), metav1.ListOptions{LabelSelector: "!tfstate,!day"})
 	s.check(err)
 	for _, secret := range secrets.Items {
-		names = append(names, "Secret "+secret.Name)
+		record, _ := approval.Decode[approval.Ledger](secret.Data[approval.DataKey])
+		hasNotes := len(record.PlanNotes) > 0
+		if record.PlanNotes = nil; !hasNotes || record.Stored() != nil {
+			names = append(names, "Secret "+secret.Name)
+		}
 	}
 	return names
 }

@@ -27,7 +27,8 @@ func TestWhatIsNotUnderstood(t *testing.T) {
 	for line, want := range map[string]string{
 		"apply":                                   "neither -auto-approve nor a plan file",
 		"destroy -auto-approve=false":             "neither -auto-approve",
-		"apply -auto-approve -refresh-only":       "not defined: -refresh-only",
+		"apply -refresh-only plan":                "does not fit",
+		"plan -refresh-only":                      "not defined: -refresh-only",
 		"apply -auto-approve -exclude=a.b":        "not defined: -exclude",
 		"apply -auto-approve -out=plan":           "not defined: -out",
 		"destroy -auto-approve -destroy":          "not defined: -destroy",
@@ -124,6 +125,18 @@ func TestPlansAndDestroys(t *testing.T) {
 		got, err := Parse(strings.Fields(line), noEnv)
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
 			t.Errorf("%s: %v\n%s", line, err, diff)
+		}
+	}
+}
+
+func TestRefreshesAndStateCommands(t *testing.T) {
+	for line, want := range map[string]Invocation{
+		"refresh -var a=1": {Op: naming.Refresh}, "apply -refresh-only": {Op: naming.Refresh}, "apply -auto-approve -refresh-only=false": {Op: naming.Apply},
+		"-chdir=x state list": {UsesState: true}, "import a.b c": {UsesState: true}, "taint a.b": {UsesState: true}, "untaint a.b": {UsesState: true},
+		"output state": {},
+	} {
+		if in, err := Parse(strings.Fields(line), noEnv); err != nil || in.Op != want.Op || in.UsesState != want.UsesState {
+			t.Errorf("%s gives %+v, %v", line, in, err)
 		}
 	}
 }

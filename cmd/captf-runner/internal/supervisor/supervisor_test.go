@@ -18,3 +18,14 @@ func TestExitCode(t *testing.T) {
 		}
 	}
 }
+
+func TestFirstStepOfAStop(t *testing.T) {
+	for facts, want := range map[[3]bool]firstStep{
+		{true, true, true}: signalCommand, {true, true, false}: signalCommand, {true, false, true}: ignoreSignal,
+		{true, false, false}: stopLinks, {false, true, false}: stopLinks, {false, false, true}: stopLinks,
+	} {
+		if got := firstStepOf(facts[0], facts[1], facts[2]); got != want {
+			t.Errorf("%v gives %d, want %d", facts, got, want)
+		}
+	}
+}

@@ -3,7 +3,9 @@ package workdir
 import (
 	"errors"
 	"log/slog"
+	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
@@ -77,5 +79,18 @@ func TestUsersLockFileIsNeverSwapped(t *testing.T) {
 	defer d.TrustProviders()()
 	if IsStandIn(d.LockFile()) {
 		t.Error("a kill would now leave the user without the lock file")
+	}
+}
+
+func TestScriptMayFlockItsRoot(t *testing.T) {
+	root := filetest.Tree(t, map[string]string{".terraform/terraform.tfstate": "", generatedPrefix + "left.tf.json": ""})
+	held, err := os.Open(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer held.Close()
+	_, users := command(t, root, true)
+	if err := errors.Join(syscall.Flock(int(held.Fd()), syscall.LOCK_EX), users.Join(root)); err != nil || filetest.Exists(root+"/"+generatedPrefix+"left.tf.json") {
+		t.Errorf("the command has waited, or has not cleaned the root: %v", err)
 	}
 }

@@ -1,0 +1,88 @@
+//go:build privileged
+
+package wrap
+
+import (
+	"fmt"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/tools"
+)
+
+// planElsewhere saves a plan in a pod of its own, and returns the script that applies it.
+func (s *site) planElsewhere(flags string) string {
+	s.Helper()
+	planner := s.run(0, opening("s3")+"$TF plan -out=plan "+flags)
+	return opening("s3") + "$TF apply " + planner.checkout + "/app/plan"
+}
+
+func TestDestroyThatWasPlannedInAnotherPod(t *testing.T) {
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		const root = probeProvider + `
+			resource "probe_file" "first" {
+			  path = "${var.world}/first"
+			  provisioner "local-exec" { command = "cd ${var.gates}; while [ -e script ]; do touch script.reached; sleep 0.05; done" }
+			}`
+		s := newSite(t, runtime, scriptRepo("s3", root))
+		s.flags = []string{"--search-delay=1ms"}
+		reached, open := s.gate("script")
+		killed := s.start(s.planElsewhere(""))
+		reached(killed)
+		killed.awaitJournal(restsAt("probe_file.first"))
+		killed.kill()
+		open()
+		s.run(4, s.planElsewhere("-destroy -lock=false")).says("under wrap and without -lock=false")
+		asked := s.run(4, opening("s3")+"$TF plan -destroy -out=plan")
+		s.captf("IMPORT_ID=" + s.path("world/first") + "; " + advisedImport.FindString(asked.stderr.String()))
+		s.run(0, s.planElsewhere("-destroy")).isProtected()
+		wantSame(t, "calls of the provider", []string{"create first\n", "delete first\n"}, s.calls())
+		s.wantNothingLeft()
+	})
+}
+
+// No controller runs here, so the rollout never ends, and the undisturbed apply fails.
+func TestEndlessRolloutThatWasPlannedInAnotherPod(t *testing.T) {
+	const root = ownCluster + `
+		variable "image" {}
+		resource "kubernetes_deployment_v1" "shop" {
+		  wait_for_rollout = var.image != "old"
+		  metadata {
+		    namespace = local.namespace
+		    name      = "shop"
+		  }
+		  spec {
+		    selector { match_labels = { app = "shop" } }
+		    template {
+		      metadata { labels = { app = "shop" } }
+		      spec {
+		        container {
+		          name  = "shop"
+		          image = var.image
+		        }
+		      }
+		    }
+		  }
+		  timeouts { update = "15s" }
+		}`
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		bareAndWrapped(t, runtime, scriptRepo("s3", root), func(s *site) []string {
+			s.useMirror(tools.Providers(t))
+			s.grantAll()
+			s.run(0, opening("s3")+"$TF apply -auto-approve -var image=old")
+			last := s.start(s.planElsewhere("-var image=new"))
+			if !s.isBare {
+				last.await("the rollout", func() bool {
+					shop, err := s.client.AppsV1().Deployments(s.namespace).Get(t.Context(), "shop", metav1.GetOptions{})
+					return err == nil && shop.Generation > 1 && s.recordsUpdate("kubernetes_deployment_v1.shop")
+				})
+				last.kill()
+				last = s.start(opening("s3") + "$TF plan -out=plan -var image=new; $TF apply plan")
+			}
+			defer func() { t.Log(&last.stderr) }()
+			return []string{fmt.Sprint("succeeds: ", last.wait() == 0)}
+		})
+	})
+}
