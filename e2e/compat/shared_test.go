@@ -104,7 +104,11 @@ var flagLine = regexp.MustCompile(`(?m)^ {2,6}(?:-(\w), )?--?([\w-]+)`)
 
 // flags returns the long and short names of the flags that a command's help lists.
 func (s *shell) flags(command string) (names []string) {
-	for _, m := range flagLine.FindAllStringSubmatch(s.help(command), -1) {
+	pattern := flagLine
+	if command == "captf-runner wrap" { // its help has several flags in a line, after an example with Terragrunt's
+		pattern = regexp.MustCompile(`(?m)(?:^ |,) ()--([\w-]+)`)
+	}
+	for _, m := range pattern.FindAllStringSubmatch(s.help(command), -1) {
 		names = append(names, strings.Fields(m[2]+" "+m[1])...)
 	}
 	return names

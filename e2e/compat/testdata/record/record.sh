@@ -2,7 +2,7 @@
 # record.sh RELEASE PATTERN writes fixtures, with the tests in record_test.go and RELEASE_test.go that match PATTERN. They
 # are compiled in a copy of the released commit, so every command and package that they use is the released one.
 # The tests in RELEASE/PACKAGE join that package of e2e, for its simulators, and write to $FIXTURES.
-# It needs the tools of `make matrix`. Use it to add a fixture, never to make a test pass.
+# It needs the tools of `make matrix` and `make privileged`. Use it to add a fixture, never to make a test pass.
 set -euo pipefail
 cd "$(dirname "$0")/../../../.."
 export RELEASE=${1:?usage: record.sh RELEASE PATTERN}
@@ -23,6 +23,6 @@ go -C "$tmp" test -tags integration -timeout 30m -run "$pattern" -v ./compat
 if [ -d "$compat/testdata/record/$RELEASE" ]; then
 	cd "$compat/testdata/record/$RELEASE"
 	cp -r . "$tmp/e2e"
-	FIXTURES=$compat/testdata go -C "$tmp/e2e" test -tags matrix -p 1 -timeout 30m -run "$pattern" -v ./*
+	FIXTURES=$compat/testdata go -C "$tmp/e2e" test -tags matrix,privileged -p 1 -timeout 30m -run "$pattern" -v ./*
 fi
 sed -i "s|$tmp/||g" "$compat"/testdata/results/*.json # the path of the runtime

@@ -29,6 +29,9 @@ func TestFlags(t *testing.T) {
 		}
 	}
 	walk("captf-runner run")
+	if strings.Contains(s.help("captf-runner"), "wrap") {
+		walk("captf-runner wrap")
+	}
 	walk("captf")
 	walk("statesrv")
 	save(t, "flags-"+os.Getenv("RELEASE")+".txt", text)
