@@ -27,6 +27,7 @@ import (
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -129,10 +130,6 @@ func (s *jobSite) rollOutIn(t *testing.T, namespace string) {
 	}()
 }
 
-// asPod gives a command the token and the host name of a pod.
-const asPod = `mount -t tmpfs none /var/run && mkdir -p /var/run/secrets/kubernetes.io &&
-ln -s "$0" /var/run/secrets/kubernetes.io/serviceaccount && hostname "$1" && shift && exec "$@"`
-
 // startPod reports that the last pod has ended, and starts the runner as process 1 of the next.
 func (s *jobSite) startPod(t *testing.T) *harness.Live {
 	ctx, home, core := t.Context(), s.job.Namespace, s.client.CoreV1()
@@ -153,7 +150,7 @@ func (s *jobSite) startPod(t *testing.T) *harness.Live {
 	must(t, err)
 	account := filetest.Tree(t, map[string]string{"token": token.Status.Token, "namespace": home, "ca.crt": string(config.CAData)})
 	cmd := exec.Command("unshare", slices.Concat(
-		[]string{"--map-root-user", "--mount-proc", "--uts", "--pid", "--fork", "sh", "-c", asPod, account, s.pod.Name, s.Binary},
+		[]string{"--map-root-user", "--mount-proc", "--uts", "--pid", "--fork", "sh", "-c", kubetest.AsPod, account, s.pod.Name, s.Binary},
 		s.pod.Spec.Containers[0].Args,
 		[]string{"--root", s.Config, "--bin", s.Runtime.Path, "--providers", s.Mirror, "--workdir", s.Dir + "/" + s.pod.Name, "--result", s.Dir + "/result.json"},
 		s.flags,

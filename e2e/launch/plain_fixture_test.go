@@ -24,13 +24,11 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// asPod gives a command the host name and the ServiceAccount of a pod. It runs in namespaces of its own, which not
-// every CI allows. So the tests with a plain Job are left to make full, and e2e/cluster has real pods.
-const asPod = `mount -t tmpfs none /var/run && mkdir -p /var/run/secrets/kubernetes.io &&
-ln -s "$0" /var/run/secrets/kubernetes.io/serviceaccount && hostname "$1" && shift && exec "$@"`
-
 // plainJob runs a Job that no launcher has made, with --stack and the shipped Role. It returns the pod's log. A code of
 // -1 stands for a runner that is killed.
+//
+// It needs namespaces of its own, which not every CI allows. So the tests with a plain Job are left to make full, and
+// e2e/cluster has real pods.
 func (s *site) plainJob(code int, op string, flags ...string) string {
 	s.Helper()
 	return s.plainJobOf(tools.Build(s, "./cmd/captf-runner"), code, op, flags...)
@@ -44,7 +42,7 @@ func (s *site) plainJobOf(runner string, code int, op string, flags ...string) s
 	server, err := url.Parse(kubetest.Shared(s).Config().Host)
 	s.check(err)
 	cmd := exec.CommandContext(s.Context(), "unshare", slices.Concat([]string{
-		"--map-root-user", "--mount", "--uts", "sh", "-c", asPod, s.accountOf(pod), pod.Name,
+		"--map-root-user", "--mount", "--uts", "sh", "-c", kubetest.AsPod, s.accountOf(pod), pod.Name,
 		runner, "run", "--op", op, "--stack", s.object.Name, "--root", s.dir, "--bin", s.runtime,
 		"--workdir", dir + "/work", "--result", dir + "/result", "--plan-key-file", dir + "/key",
 	}, flags)...)
