@@ -20,7 +20,7 @@ func (in *inputs) takePolicy(recorded string) (note string, _ error) {
 	case in.dropsPolicy:
 		note = "warning: --policy=none passes no policy to the Job, but an image's CAPTF_POLICY still applies"
 		if recorded != "" {
-			note += "; an apply without --target drops the policy " + recorded + " of the last apply"
+			note += "; an apply drops the policy " + recorded + " of the last apply, unless it has --target and is recorded, which --keep-root=false prevents"
 		}
 	case in.Policy != "":
 		if in.Policy != recorded || !in.usesRecord {
