@@ -19,7 +19,7 @@ rules:
   - apiGroups: [""]
     resources: [events, configmaps]
     verbs: [create]
-  # For --stack and --unlock-stale: to see whether the pod that holds the lock has ended.
+  # For wrap, --stack and --unlock-stale: to see whether the pod that holds the lock has ended.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get]

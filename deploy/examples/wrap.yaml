@@ -7,14 +7,14 @@ metadata:
 spec:
   backoffLimit: 4
   podReplacementPolicy: Failed # the next pod starts only when the last one has ended
-  podFailurePolicy: # the first rule that fits decides; a killed pod and exit code 3 fit none, and are retried
+  podFailurePolicy: # every other failure is retried, as without wrap
     rules:
-      - action: FailJob # the command has failed, or a recovery asks a question
-        onExitCodes: {containerName: runner, operator: In, values: [1, 4]}
+      - action: FailJob # a recovery asks a question, which no retry answers
+        onExitCodes: {operator: In, values: [4]}
   template:
     spec:
       serviceAccountName: captf-runner
-      restartPolicy: Never # a lock is released only once its pod has ended
+      restartPolicy: Never
       terminationGracePeriodSeconds: 600 # time for changes that cannot be cancelled, such as a Helm upgrade
       securityContext:
         runAsNonRoot: true
@@ -24,6 +24,9 @@ spec:
         - name: copy
           image: localhost/captf-runner:dev
           args: [copy, /captf/bin/captf-runner]
+          resources: # a ResourceQuota may demand these of every container
+            requests: {cpu: 100m, memory: 64Mi}
+            limits: {cpu: 100m, memory: 64Mi}
           volumeMounts: [{name: bin, mountPath: /captf/bin}]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
       containers:
