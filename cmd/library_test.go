@@ -16,7 +16,7 @@ var arrows = map[string][]string{
 	"naming":       nil,
 	"result":       nil,
 	"event":        {"result"},
-	"journal":      {"internal/stored/swap", "internal/state/address", "internal/files/atomicfile"},
+	"journal":      {"internal/stored/swap", "internal/state/address", "internal/files/atomicfile", "result"},
 	"review":       {"result"},
 	"lease":        {"internal/kube/absent", "naming"},
 	"lock":         {"internal/kube/absent", "internal/text/lazyregexp", "result"},

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // Version is the version of the format that this package reads and writes.
@@ -29,6 +30,11 @@ const Version = 1
 type Journal struct {
 	Version int   `json:"version"`
 	Runs    []Run `json:"runs"` // oldest first
+	// Location says where the state is, for people. Error is the masked error of the last run that recovered, if that
+	// has asked a question. Only runs under captf-runner wrap set them, and Error counts only beside a Location. Neither
+	// keeps a journal without Runs alive, and an older program drops both.
+	Location string        `json:"location,omitempty"`
+	Error    *result.Error `json:"error,omitempty"`
 }
 
 // Run is what one run has recorded.

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -23,6 +24,8 @@ type Store interface {
 // Handle reads and changes a journal. It is not safe for concurrent use.
 type Handle struct {
 	Store Store
+	// Location, if set, is stored as [Journal.Location] with each change.
+	Location string
 
 	journal Journal
 	version string
@@ -54,6 +57,7 @@ func (h *Handle) Update(ctx context.Context, change func(*Journal) error) error 
 		if err := change(&h.journal); err != nil {
 			return err
 		}
+		h.journal.Location = cmp.Or(h.Location, h.journal.Location)
 		if data := Encode(h.journal); data != nil || h.version != "" {
 			h.version, err = h.Store.Swap(ctx, h.version, data)
 		}

@@ -16,11 +16,16 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // Ledger is the record of one state's approvals, and of its interrupted updates and actions. In the zero value no
 // approval has been used.
 type Ledger struct {
+	// Location and Error are as in a journal, which does not exist if only updates were interrupted.
+	Location string        `json:"location,omitempty"`
+	Error    *result.Error `json:"error,omitempty"`
 	// Used has the first digits of each plan hash that is used up. A used-up hash cannot approve another apply.
 	Used []string `json:"used,omitempty"`
 	// Generation counts how often Used was full and has been emptied. It goes into every plan hash (see
@@ -94,7 +99,10 @@ func shortened(hash string) string { return fmt.Sprintf("%.16s", digits(hash)) }
 
 // Clone returns a copy of r. The copy's fields, and the fields of its Last, can be set without changing r.
 func (r *Ledger) Clone() Ledger {
-	clone := Ledger{Used: slices.Clone(r.Used), Generation: r.Generation, CutOff: maps.Clone(r.CutOff), Actions: slices.Clone(r.Actions), Judged: r.Judged}
+	clone := *r
+	clone.Used = slices.Clone(r.Used)
+	clone.CutOff = maps.Clone(r.CutOff)
+	clone.Actions = slices.Clone(r.Actions)
 	if r.Last != nil {
 		clone.Last = new(*r.Last)
 	}

@@ -331,7 +331,11 @@ func (r *Recovery) read(ctx context.Context) (journal.Journal, error) {
 func (r *Recovery) update(ctx context.Context, change func(*journal.Journal)) error {
 	ctx, cancel := timeout.AfterStep(ctx, r.Steps.Stop)
 	defer cancel()
-	return r.tolerate(r.Recorder.Journal.Update(ctx, func(j *journal.Journal) error { change(j); return nil }))
+	return r.tolerate(r.Recorder.Journal.Update(ctx, func(j *journal.Journal) error {
+		j.Location = "" // only the handle of a run under wrap sets it again, so any other run ends wrap's question
+		change(j)
+		return nil
+	}))
 }
 
 // tolerate converts an error of the journal or of a state pull into the run's failure. For missing rights it only

@@ -76,7 +76,7 @@ func (t *Tracker) EditCutOff(ctx context.Context, edit func(*approval.Ledger)) e
 	}
 	edited := t.record.Clone()
 	edit(&edited)
-	if maps.Equal(edited.CutOff, t.record.CutOff) && slices.Equal(edited.Actions, t.record.Actions) && edited.Judged == t.record.Judged {
+	if maps.Equal(edited.CutOff, t.record.CutOff) && slices.Equal(edited.Actions, t.record.Actions) && edited.Judged == t.record.Judged && edited.Error == t.record.Error {
 		return nil
 	}
 	return t.update(ctx, func(r *approval.Ledger) error {

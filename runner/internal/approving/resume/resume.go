@@ -38,6 +38,8 @@ type Tracker struct {
 	Steps   *step.Runner
 
 	backend.ApprovalStores
+	// Location is stored as [approval.Ledger.Location] with each change.
+	Location string
 	// Once is true if a hash may approve only one apply, even after that has succeeded. The run then refuses to apply
 	// if it cannot record the approval.
 	Once bool

@@ -69,6 +69,7 @@ func (t *Tracker) update(ctx context.Context, change func(*approval.Ledger) erro
 		if err := change(&next); err != nil {
 			return err
 		}
+		next.Location = t.Location
 		data := next.Stored()
 		if data == nil && t.version == "" {
 			return nil

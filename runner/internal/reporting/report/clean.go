@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -25,11 +26,21 @@ func (r *Report) cleaned() *result.Result {
 	c.Recovery = changed(c.Recovery, func(d *result.Recovery) {
 		d.Resources = each(d.Resources, func(r *result.RecoveredResource) { r.Address, r.ID = address(r.Address), clean(r.ID) })
 	})
-	c.Error = changed(c.Error, func(e *result.Error) {
-		e.Tail = clean(e.Tail)
-		e.Resources = each(e.Resources, func(e *result.ErrorResource) { e.Address, e.Summary = address(e.Address), clean(e.Summary) })
-	})
+	c.Error = changed(c.Error, r.cleanError)
 	return &c
+}
+
+func (r *Report) cleanError(e *result.Error) {
+	secrets := r.console.Secrets
+	e.Tail = secrets.String(e.Tail)
+	e.Resources = each(e.Resources, func(e *result.ErrorResource) {
+		e.Address, e.Summary = secrets.Address(e.Address), secrets.String(e.Summary)
+	})
+}
+
+// Masked returns an error as the result would have it.
+func (r *Report) Masked(err error) *result.Error {
+	return changed(r.errorOf(failure.From(err, r.stop)), r.cleanError)
 }
 
 func (r *Report) cleanChange(c *result.Change) { c.Address = r.console.Secrets.Address(c.Address) }
