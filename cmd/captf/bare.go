@@ -16,7 +16,6 @@ import (
 	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/shell"
-	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -80,8 +79,8 @@ func (a *app) noteBareStates(ctx context.Context, cl *cluster, isListed func(nam
 	}
 	if len(all) > 0 {
 		const note = "note: these states belong to no stack: %s. For each, run commands such as `%s`, and after a failed Job `%s` and `%s`"
-		fmt.Fprintln(a.streams.ErrOut, table.Printable(fmt.Sprintf(note, strings.Join(all, ", "),
-			last.command("state show"), last.command("lock show"), last.command("state rescue"))))
+		a.note(fmt.Sprintf(note, strings.Join(all, ", "),
+			last.command("state show"), last.command("lock show"), last.command("state rescue")))
 	}
 	return err
 }
@@ -136,6 +135,10 @@ func (b bareState) view(ctx context.Context) (stateView, error) {
 		sum, err = source.Read()
 	}
 	v.setReading(sum, errors.Is(err, state.Encrypted), err)
+	if where := b.elsewhere(); where != "" {
+		v.Message = where
+		v.Next = "read it with Terraform or OpenTofu; after an interrupted run: " + b.command("state recover")
+	}
 	return v, nil
 }
 

@@ -16,6 +16,15 @@ func (b bareState) lock(ctx context.Context) (lock.Finding, lockView, error) {
 	if found.Lock.Held() {
 		v.Why, v.Next = b.adviseOnLock(found, v)
 	}
+	if where := b.elsewhere(); where != "" {
+		v.Why += "; this Lease only names the pod under wrap, and " + where
+		switch found.Verdict {
+		case lock.Stale:
+			v.Next = "run the Job again, which releases both"
+		case lock.Foreign:
+			v.Next = "only when you are certain that the holder is dead, release the real lock with force-unlock, and then this one: " + b.release(v)
+		}
+	}
 	return found, v, err
 }
 
@@ -39,8 +48,12 @@ func (b bareState) adviseOnLock(f lock.Finding, v lockView) (why, next string) {
 		why = fmt.Sprintf("no pod has its holder's name %s: that is a pod that is gone, a workstation or another CI job", host)
 	default:
 		return fmt.Sprintf("pod %s has its holder's name, and has ended: %s; but only a Job with --unlock-stale records that it is the holder", host, f.Pod),
-			"unless another machine has that name, " + handDown + "; for a Job under captf-runner wrap, see the limits in docs/wrap.md instead"
+			"unless another machine has that name, " + handDown + "; for a Job under captf-runner wrap, see docs/troubleshooting.md#kills-that-need-a-person instead"
 	}
 	return why, fmt.Sprintf("ask %s; only when you are certain that the holder is dead: if it was captf-runner, give its next run the variable %s; "+
-		"if it was Terraform or OpenTofu alone, as on a laptop: %s", unknownWhen(v.Who), variable, b.command("lock release", "--foreign --id", shell.Quote(v.ID)))
+		"if it was Terraform or OpenTofu alone, as on a laptop: %s", unknownWhen(v.Who), variable, b.release(v))
+}
+
+func (b bareState) release(v lockView) string {
+	return b.command("lock release", "--foreign --id", shell.Quote(v.ID))
 }

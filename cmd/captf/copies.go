@@ -94,7 +94,7 @@ func (a *app) listBareRescues(ctx context.Context, b bareState, out *output) err
 	}
 	lines, err := b.afterRescue(ctx, sets)
 	for _, line := range lines {
-		fmt.Fprintln(a.streams.ErrOut, table.Printable(line))
+		a.note(line)
 	}
 	return err
 }

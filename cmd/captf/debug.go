@@ -114,7 +114,7 @@ func (a *app) debugInPod(ctx context.Context, cl *cluster, job *batchv1.Job, opt
 	a.explainReplay(w.Replay, job.Name, "pod", fmt.Sprintf(podGuide, w.Pod.Name, cl.kubectl+" -n "+cl.namespace, w.Pod.Spec.Containers[0].Name,
 		replay.WaitingRunner, table.Printable(shell.Quote(w.Folder()))))
 	for _, warning := range w.Warnings {
-		fmt.Fprintln(a.streams.ErrOut, "warning:", table.Printable(warning))
+		a.note("warning: " + warning)
 	}
 	_, err = a.streams.Out.Write(manifest)
 	return err
@@ -130,7 +130,7 @@ func (a *app) explainReplay(r *replay.Replay, name, form, guide string) {
 		fmt.Fprintf(a.streams.ErrOut, beyondPlan, r.Op())
 	}
 	for _, missing := range r.Missing {
-		fmt.Fprintf(a.streams.ErrOut, "warning: the %s lacks %s\n", form, table.Printable(missing))
+		a.note("warning: the " + form + " lacks " + missing)
 	}
 }
 

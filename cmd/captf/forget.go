@@ -66,7 +66,7 @@ func (a *app) forget(ctx context.Context, flags *forgetFlags, args []string) err
 		return err
 	}
 	for _, line := range describeForgetting(name, present) {
-		fmt.Fprintln(a.streams.ErrOut, table.Printable(line))
+		a.note(line)
 	}
 	if err := a.consentToForget(ctx, flags, r); err != nil {
 		return err

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -63,7 +62,7 @@ func (a *app) printFindings(out *output, findings []image.Finding) error {
 		return table.Write(a.streams.Out, []string{"RESULT", "SUBJECT", "FINDING"}, rows)
 	})
 	if err == nil && image.Failed(findings) {
-		fmt.Fprintln(a.streams.ErrOut, "Jobs would fail with this image.")
+		a.note("Jobs would fail with this image.")
 		err = cmdline.ErrReported
 	}
 	return err

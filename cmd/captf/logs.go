@@ -126,7 +126,7 @@ func (a *app) printLog(v logView) error {
 	if v.Omitted > 0 {
 		about += fmt.Sprintf("; the first %d bytes of its log were not kept", v.Omitted)
 	}
-	fmt.Fprintln(a.streams.ErrOut, table.Printable(about))
+	a.note(about)
 	var text strings.Builder
 	for line := range strings.Lines(v.Log) {
 		text.WriteString(table.Printable(strings.TrimSuffix(line, "\n")) + "\n")

@@ -34,7 +34,7 @@ func (a *app) awaitPod(ctx context.Context, cl *cluster, run runView, reread fun
 			}
 		}
 		if first {
-			fmt.Fprintln(a.streams.ErrOut, "waiting for the pod of job", table.Printable(run.Job))
+			a.note("waiting for the pod of job " + run.Job)
 		}
 		select {
 		case <-ctx.Done():

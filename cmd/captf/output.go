@@ -73,3 +73,6 @@ func (a *app) list(o *output, heading []string, rows [][]string, none string) er
 	}
 	return table.Write(a.streams.Out, heading, rows)
 }
+
+// note prints a line on standard error, with control characters made harmless.
+func (a *app) note(text string) { fmt.Fprintln(a.streams.ErrOut, table.Printable(text)) }

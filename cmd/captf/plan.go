@@ -74,7 +74,7 @@ func (a *app) newPlanCommand() *cobra.Command {
 			}
 			if !drift {
 				if err := a.addFate(c.Context(), &p, which, args); err != nil {
-					fmt.Fprintln(a.streams.ErrOut, table.Printable("it is not known whether the plan was applied: "+err.Error()))
+					a.note("it is not known whether the plan was applied: " + err.Error())
 				}
 			}
 			return a.print(out, p, func() error {
@@ -181,7 +181,7 @@ func (a *app) reviewText(r review.Review) string {
 // the text of a shortened diff says that it is cut.
 func (a *app) loadWholeDiff(ctx context.Context, cl *cluster, p *shownPlan) {
 	if err := wholediff.Load(ctx, cl.Secrets, p.secret, &p.Review); err != nil {
-		fmt.Fprintln(a.streams.ErrOut, "warning:", table.Printable(err.Error()))
+		a.note("warning: " + err.Error())
 	}
 }
 

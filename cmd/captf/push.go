@@ -94,7 +94,7 @@ func (a *app) push(ctx context.Context, flags *pushFlags, args []string) error {
 	}
 	for _, twin := range done.Twins {
 		for _, line := range cl.describeTwin(twin) {
-			fmt.Fprintln(a.streams.ErrOut, table.Printable(line))
+			a.note(line)
 		}
 	}
 	_, err = fmt.Fprintln(a.streams.Out, table.Printable(pushed(cl.name(o), file, plain, done.Written)))

@@ -43,10 +43,10 @@ from it. The updates and actions that were interrupted follow. This command neve
 			return which.args(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			records, stop, err := a.recordsOf(c.Context(), file, which, args)
+			records, stop, b, err := a.recordsOf(c.Context(), file, which, args)
 			if err == nil && (len(edits.imports)+len(edits.dismiss) > 0 || edits.dismissUnknown) {
 				if err = edits.record(c.Context(), records); err == nil {
-					fmt.Fprintln(a.streams.ErrOut, "Your answer is recorded.")
+					a.note("Your answer is recorded.")
 				}
 			}
 			if err != nil {
@@ -61,11 +61,25 @@ from it. The updates and actions that were interrupted follow. This command neve
 				fmt.Fprintln(a.streams.ErrOut, "warning: no updates or actions are listed:", err)
 			}
 			views := viewJournal(j)
+			location := cmp.Or(j.Location, ledger.Location)
+			isWrapped := location != "" && file == ""
+			if isWrapped {
+				a.note("State: " + location + ". Once no question is open, run its Job again.")
+				stop = cmp.Or(j.Error, ledger.Error)
+			}
 			for _, q := range (question.Facts{Journal: j, Approvals: ledger, Error: stop}).All() {
+				if isWrapped {
+					q.Text = a.explainWrapped(b, q, stop)
+				}
 				if !q.IsCreate {
 					views = append(views, entryView{Address: q.Address, Status: string(q.Kind), Since: q.Since, Next: q.Text})
 				} else if q.Blocks && q.Kind == cause.Question {
 					markAsked(views, q)
+				}
+			}
+			for i, v := range views {
+				if isWrapped {
+					views[i].Next = wrappedWords.Replace(v.Next)
 				}
 			}
 			return a.print(out, views, func() error { return a.journalTable(out, views, records.Journal.Store.String()) })
@@ -82,15 +96,15 @@ from it. The updates and actions that were interrupted follow. This command neve
 
 // recordsOf returns the journal and the record of approvals that captf state recover works on. They are the stack's,
 // unless file is set, which is the path of a local journal. The result stop says why the last run has stopped, if the
-// history has that.
-func (a *app) recordsOf(ctx context.Context, file string, which *objectFlags, args []string) (_ question.Records, stop *result.Error, _ error) {
+// history has that. The result named names the state in commands, unless file is set.
+func (a *app) recordsOf(ctx context.Context, file string, which *objectFlags, args []string) (_ question.Records, stop *result.Error, named bareState, _ error) {
 	if file != "" {
 		beside := journal.File(approval.FileName(strings.TrimSuffix(file, ".journal")))
-		return question.Records{Journal: &journal.Handle{Store: journal.File(file)}, Approvals: approval.Handle{Store: beside}}, nil, nil
+		return question.Records{Journal: &journal.Handle{Store: journal.File(file)}, Approvals: approval.Handle{Store: beside}}, nil, named, nil
 	}
 	cl, suffix, err := a.suffix(ctx, which, args)
 	if err != nil {
-		return question.Records{}, nil, err
+		return question.Records{}, nil, named, err
 	}
 	stored := store.Store{Secrets: cl.Secrets}
 	// Ignore an error. Without the history, the list refers to the run's log for its questions.
@@ -98,7 +112,7 @@ func (a *app) recordsOf(ctx context.Context, file string, which *objectFlags, ar
 	if in := history.Summarize(h.Runs, nil).Incident; in != nil && in.Latest().Cause.IsUnderstood() {
 		stop = &result.Error{Reason: result.ReasonRecovery, Cause: in.Latest().Cause.Encode()}
 	}
-	return question.Records{Journal: cl.Journal(suffix), Approvals: stored.Approvals(suffix)}, stop, nil
+	return question.Records{Journal: cl.Journal(suffix), Approvals: stored.Approvals(suffix)}, stop, bareState{cl, suffix}, nil
 }
 
 // record stores the answers. If one of them names an unknown address, it stores none.
@@ -153,7 +167,7 @@ func markAsked(views []entryView, q question.Question) {
 	for i := range views {
 		if views[i].Address == q.Address {
 			views[i].Candidates = q.Candidates
-			views[i].Next = "the last run asks about it: --import or --dismiss it; captf doctor STACK shows the question"
+			views[i].Next = "the last run asks about it: --import or --dismiss it" + seeDoctor
 		}
 	}
 }
@@ -171,7 +185,11 @@ func viewJournal(j journal.Journal) []entryView {
 	return views
 }
 
-const notBegun = "not seen to begin"
+const (
+	notBegun  = "not seen to begin"
+	seeDoctor = "; captf doctor STACK shows the question"
+	seeLog    = "its log has the question and the answers"
+)
 
 func nextFor(run journal.Run, e journal.Entry) string {
 	switch {
@@ -185,7 +203,7 @@ func nextFor(run journal.Run, e journal.Entry) string {
 		return "an import leaves its " + e.LostSecret + " empty: delete the object and --dismiss it, or --import it all the same"
 	// a recovery has already tried this entry, without a result
 	case run.Searchable(e) && e.Status == journal.Unknown:
-		return "if the last run has asked about it, its log has the question and the answers; each apply or destroy looks for it again"
+		return "if the last run has asked about it, " + seeLog + "; each apply or destroy looks for it again"
 	case run.Searchable(e):
 		return "unless the state has it, the next apply or destroy searches for it; if that stops with candidates, --import one or --dismiss"
 	case !e.Begun() && run.InDoubt(e):

@@ -198,7 +198,7 @@ func (a *app) listOutputs(format *output, outputs map[string]state.Output) error
 		if members := moduleMembers(outputs); len(members) > 0 {
 			fmt.Fprintln(a.streams.ErrOut, "NAME may be one of the module's outputs:", strings.Join(slices.Sorted(maps.Keys(members)), ", "))
 		} else if len(outputs) == 0 {
-			fmt.Fprintln(a.streams.ErrOut, "the state has no outputs")
+			a.note("the state has no outputs")
 		}
 		_, err := io.WriteString(a.streams.Out, text.String())
 		return err

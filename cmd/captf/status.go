@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -17,7 +16,6 @@ import (
 	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/history"
-	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -66,9 +64,10 @@ func (a *app) newStatusCommand() *cobra.Command {
 				if err != nil {
 					return nil, err
 				}
-				return views, a.noteBareStates(c.Context(), cl, func(namespace, suffix string) bool {
+				isListed := func(namespace, suffix string) bool {
 					return slices.ContainsFunc(views, func(v statusView) bool { return v.Namespace == namespace && v.Suffix == suffix })
-				})
+				}
+				return views, cmp.Or(a.noteBareStates(c.Context(), cl, isListed), a.noteWrappedStates(c.Context(), cl, isListed))
 			})
 			if err != nil {
 				return err
@@ -217,7 +216,7 @@ func (a *app) statusTable(out *output, views []statusView, all bool) error {
 		}
 		rows = append(rows, row)
 		if v.Problem != "" {
-			fmt.Fprintln(a.streams.ErrOut, "warning:", table.Printable(v.Problem))
+			a.note("warning: " + v.Problem)
 		}
 	}
 	return a.list(out, heading, rows, "No stacks: none has a state, a history or a Job here.")

@@ -42,6 +42,8 @@ type Question struct {
 	// Name is the address as the last run has shown it, with any secret in it masked.
 	Name string
 	Text string
+	// Why is the reason for which the last run has stopped at this address, if it has.
+	Why string
 	// ObjectID is the ID of the created object, if the journal has it.
 	ObjectID string
 	// Since is when the interrupted update began. It is zero if that is not known, and for other questions.
@@ -65,6 +67,7 @@ func (f Facts) All() []Question {
 	all := slices.Concat(f.aboutCreates(), f.aboutUpdates(), f.aboutActions())
 	for i := range all {
 		all[i].Name, _ = f.nameOf(all[i].Address)
+		all[i].Why = f.why(all[i].Address)
 	}
 	return all
 }

@@ -81,7 +81,8 @@ func isRunner(program string) bool {
 // findRunner finds the runner's container, and the init container that copies the runner into it.
 func (r *Replay) findRunner() error {
 	spec := r.pod.Spec
-	calls := callsOf("run", slices.Concat(spec.Containers, spec.InitContainers))
+	containers := slices.Concat(spec.Containers, spec.InitContainers)
+	calls := callsOf("run", containers)
 	switch i := slices.IndexFunc(calls, call.namesOp); {
 	case i >= 0:
 		r.runner = calls[i]
@@ -90,6 +91,8 @@ func (r *Replay) findRunner() error {
 	case len(r.options.Flags) > 0:
 		named := slices.IndexFunc(spec.Containers, func(c corev1.Container) bool { return c.Name == "runner" })
 		r.runner = call{Container: spec.Containers[max(named, 0)], program: "/captf-runner"}
+	case callsOf("wrap", containers) != nil:
+		return cmdline.Usagef("a Job under captf-runner wrap cannot be repeated, because its script would reach the live state: captf status shows what it has left")
 	default:
 		return cmdline.Usagef("no container starts captf-runner with the argument run: if a script does, add the flags that it gives after --, as in -- --root=/src --stack=demo")
 	}

@@ -1,0 +1,170 @@
+//go:build privileged
+
+package wrap
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/journal"
+)
+
+// In these tests, a person who has no pod's log follows what captf prints. The changes that are killed wait for a volume
+// claim, which only the test can bind.
+
+var claimRights = rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"persistentvolumeclaims", "configmaps"}, Verbs: []string{"*"}}
+
+func (p *pod) awaitClaim(name string) {
+	p.Helper()
+	p.await("the claim "+name, func() bool {
+		_, err := p.client.CoreV1().PersistentVolumeClaims(p.namespace).Get(p.Context(), name, metav1.GetOptions{})
+		return err == nil
+	})
+}
+
+func (s *site) bindClaim(name string) {
+	_, err := s.client.CoreV1().PersistentVolumeClaims(s.namespace).Patch(s.Context(), name, types.MergePatchType, []byte(`{"status": {"phase": "Bound"}}`), metav1.PatchOptions{}, "status")
+	s.check(err)
+}
+
+// adviceFor returns the command that captf state recover advises for the state with this key, as the pattern's group.
+func (s *site) adviceFor(key, pattern string) string {
+	s.Helper()
+	find := func(command, pattern string) string {
+		s.Helper()
+		said := s.captf(command)
+		s.Logf("$ %s\n%s", command, said)
+		found := regexp.MustCompile(pattern).FindStringSubmatch(said)
+		if found == nil || !strings.Contains(said, "bucket states, key "+key) || regexp.MustCompile(`\blog\b|doctor`).MatchString(said) {
+			s.Fatalf("want %s and the location, and neither the log nor the doctor", pattern)
+		}
+		return found[1]
+	}
+	s.check(s.client.CoreV1().Pods(s.namespace).DeleteCollection(s.Context(), metav1.DeleteOptions{}, metav1.ListOptions{}))
+	return find(find("captf status", "key "+key+"\\): `(.*)`"), pattern)
+}
+
+func (s *site) wantNoNote() {
+	s.Helper()
+	if said := s.captf("captf status"); strings.Contains(said, "note:") {
+		s.Errorf("captf status says:\n%s", said)
+	}
+}
+
+func TestOnCallForTwoUnits(t *testing.T) {
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		units := []string{"network", "dns"}
+		s := newSite(t, runtime, terragruntRepo(`
+variable "name" {}
+variable "size" {}
+variable "content" {}
+resource "kubernetes_persistent_volume_claim_v1" "data" {
+  metadata {
+    name      = var.name
+    namespace = file("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
+  }
+  spec {
+    access_modes = ["ReadWriteOnce"]
+    resources { requests = { storage = "1Gi" } }
+  }
+}`))
+		delete(s.repo, "app/terragrunt.hcl")
+		s.useMirror(tools.Providers(t))
+		s.grant("claims", claimRights)
+		s.flags = []string{"--receipts=false", "--search-delay=1ms"}
+		killed := s.startCommand(terragruntApply...)
+		for _, unit := range units {
+			killed.awaitClaim(unit)
+			killed.awaitJournal(func(j journal.Journal) bool {
+				return strings.Contains(j.Location, unit) && harness.RestsAt(j, "kubernetes_persistent_volume_claim_v1.data")
+			})
+		}
+		s.wantNoNote() // the pod lives
+		killed.kill()
+		for _, unit := range units {
+			s.bindClaim(unit)
+		}
+		s.startCommand(terragruntApply...).ends(4)
+		for _, unit := range units {
+			s.captf(s.adviceFor(unit+"/state", "accept .*/"+unit+": (captf .*)"))
+		}
+		s.startCommand(terragruntApply...).ends(0).isProtected()
+		s.wantNoNote()
+		s.wantNothingLeft()
+	})
+}
+
+// The hook keeps the next pod from releasing Helm's lock by itself.
+func TestOnCallForHelm(t *testing.T) {
+	for name, apply := range map[string]string{"apply": "$TF apply -auto-approve -var-file=prod.tfvars", "saved plan": planAndApply} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, script := newSite(t, tools.AnyRuntime(t), scriptRepo("s3", "")), opening("s3")+apply
+			s.repo["app/main.tf"] = fmt.Sprintf(`
+variable "content" {}
+resource "helm_release" "shop" {
+  name      = "shop"
+  namespace = %q
+  chart     = "./chart"
+  values    = [yamlencode({ content = var.content })]
+}`, s.namespace)
+			s.repo["app/chart/Chart.yaml"] = "apiVersion: v2\nname: shop\nversion: 1.0.0\n"
+			s.repo["app/chart/templates/all.yaml"] = `
+{{- if .Release.IsUpgrade }}
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: shop}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+{{- end }}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: hook, annotations: {helm.sh/hook: pre-upgrade}}}`
+			s.useMirror(tools.Clouds(t))
+			s.grant("claims", claimRights)
+			s.run(0, script)
+			s.repo["app/prod.tfvars"] = `content = "two"`
+			killed := s.start(script)
+			killed.awaitClaim("shop")
+			hasRecord := func() bool {
+				return slices.ContainsFunc(s.leftInCluster(), func(name string) bool { return strings.Contains(name, "captf-approvals-") })
+			}
+			killed.await("the record", hasRecord)
+			killed.kill()
+			s.bindClaim("shop")
+			s.run(4, script)
+			s.captf(tools.Bin(t, "helm") + s.adviceFor("app", "`helm( rollback [^`]*)`; then run the Job again"))
+			s.run(0, script).isProtected()
+			s.wantNoNote()
+			if hasRecord() {
+				t.Error("the record of the upgrade is left")
+			}
+		})
+	}
+}
+
+// Today's runner has to find the journal and the Leases of a released one, which in turn has to read today's fields.
+func TestKilledUnderTheRelease(t *testing.T) {
+	t.Parallel()
+	s, script := newSite(t, tools.AnyRuntime(t), scriptRepo("s3", twoFiles)), opening("s3")+planAndApply
+	released, today := tools.BuildRelease(t, "fa2ff6da", "./cmd/captf-runner"), tools.Build(t, "./cmd/captf-runner")
+	s.isBare = true
+	under := func(runner string) *pod {
+		return s.startCommand(runner, "wrap", "--search-delay=1ms", "--", "sh", "-ec", script)
+	}
+	reached, open := s.gate("after-create-second")
+	killed := under(released)
+	reached(killed)
+	killed.awaitJournal(restsAt("probe_file.second"))
+	killed.kill()
+	open()
+	under(today).ends(4)
+	s.captf(s.adviceFor("app", ": (captf .*--import .*)"))
+	under(released).ends(0).isProtected()
+	wantSame(t, "calls of the provider", []string{"create first\n", "create second\n"}, s.calls())
+	s.wantNothingLeft()
+}
