@@ -56,7 +56,7 @@ func TestLocationAloneIsNotStored(t *testing.T) {
 	r := newScriptRun(t)
 	r.command("apply -auto-approve -var a=1", 0, 0)
 	requests := slices.DeleteFunc(r.Requests, func(request string) bool {
-		return !strings.Contains(request, "secrets/captf-") && !strings.HasPrefix(request, "POST secrets")
+		return !strings.Contains(request, "captf-journal-") && !strings.Contains(request, "captf-approvals-") && !strings.HasPrefix(request, "POST secrets")
 	})
 	if len(requests) > 4 { // each record is read before the lock is released, and again by the recovery
 		t.Errorf("the requests are %q", requests)

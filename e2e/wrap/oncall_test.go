@@ -5,7 +5,6 @@ package wrap
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -14,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/journal"
 )
@@ -131,7 +131,9 @@ resource "helm_release" "shop" {
 			killed := s.start(script)
 			killed.awaitClaim("shop")
 			hasRecord := func() bool {
-				return slices.ContainsFunc(s.leftInCluster(), func(name string) bool { return strings.Contains(name, "captf-approvals-") })
+				marked, err := s.client.CoreV1().Secrets(s.namespace).List(t.Context(), metav1.ListOptions{LabelSelector: approval.CutOffLabel})
+				s.check(err)
+				return len(marked.Items) > 0
 			}
 			killed.await("the record", hasRecord)
 			killed.kill()
