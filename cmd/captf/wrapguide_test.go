@@ -1,0 +1,55 @@
+//go:build integration
+
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
+)
+
+// TestMovingUnderWrap gives the API server the lines and the commands of docs/wrap.md, and the whole example.
+func TestMovingUnderWrap(t *testing.T) {
+	s := newWrapSite(t)
+	guide, err := os.ReadFile("../../docs/wrap.md")
+	check(t, err)
+	example, err := os.ReadFile("../../deploy/examples/wrap.yaml")
+	check(t, err)
+	blocks := strings.Split(string(guide), "```")
+
+	script := blocks[3] + `for right in "get pods" "list customresourcedefinitions"; do
+		may() { kubectl auth can-i $right -n infra --as system:serviceaccount:infra:deployer; }
+		may || { sleep 2; may; }
+	done`
+	bind := exec.CommandContext(t.Context(), "/bin/sh", "-ec", strings.ReplaceAll(script, "infra", s.namespace))
+	bind.Dir = "../.."
+	bind.Env = []string{"PATH=" + filepath.Dir(tools.Bin(t, "kubectl")) + ":/bin", "HOME=" + t.TempDir(), "KUBECONFIG=" + admin(t).kubeconfig}
+	if said, err := bind.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, said)
+	}
+
+	dryRun := metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}
+	for _, manifest := range []string{strings.TrimPrefix(blocks[1], "yaml"), string(example)} {
+		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "mine"}}
+		check(t, yaml.UnmarshalStrict([]byte(manifest), job))
+		spec := &job.Spec.Template.Spec
+		spec.ServiceAccountName, spec.Containers[0].Name, spec.Containers[0].Image = kubetest.JobAccount, "mine", "mine"
+		_, err := s.client.BatchV1().Jobs(s.namespace).Create(t.Context(), job, dryRun)
+		check(t, err)
+		pod, err := s.client.CoreV1().Pods(s.namespace).Create(t.Context(), &corev1.Pod{ObjectMeta: job.ObjectMeta, Spec: *spec}, dryRun)
+		check(t, err)
+		if r := pod.Spec.InitContainers[0].Resources; len(r.Requests) != 2 || len(r.Limits) != 2 {
+			t.Errorf("a ResourceQuota may refuse an init container with %+v", r)
+		}
+	}
+}
