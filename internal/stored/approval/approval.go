@@ -16,11 +16,16 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // Ledger is the record of one state's approvals, and of its interrupted updates and actions. In the zero value no
 // approval has been used.
 type Ledger struct {
+	// Location and Error are as in a journal, which does not exist if only updates were interrupted.
+	Location string        `json:"location,omitempty"`
+	Error    *result.Error `json:"error,omitempty"`
 	// Used has the first digits of each plan hash that is used up. A used-up hash cannot approve another apply.
 	Used []string `json:"used,omitempty"`
 	// Generation counts how often Used was full and has been emptied. It goes into every plan hash (see
