@@ -37,6 +37,9 @@ func inPlaceWords(program string, journal []string) *strings.Replacer {
 		", or approve another plan that has changes", "",
 		"restore a backup with the operation restore, which keeps the damaged bytes",
 		"run captf-runner run --op recover --unlock-stale on this state, which mends it if a killed apply has torn it",
+		"--unlock-stale cannot work here: ", "",
+		"; change that, or give --unlock-stale=false", "",
+		"which deploy/rbac.yaml grants to the serviceAccountName captf-runner", "so give it a RoleBinding to the Role captf-runner of deploy/rbac.yaml, as docs/wrap.md shows",
 		"captf doctor STACK", recoverCommand,
 		"`captf state recover`", "`"+recoverCommand+"`",
 	)

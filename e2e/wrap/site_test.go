@@ -135,10 +135,6 @@ type pod struct {
 	ended          chan struct{}
 }
 
-// asPod gives a command the token, the host name and the temporary folder of a pod.
-const asPod = `mount -t tmpfs none /var/run && mkdir -p /var/run/tmp /var/run/secrets/kubernetes.io &&
-ln -s "$0" /var/run/secrets/kubernetes.io/serviceaccount && hostname "$1" && shift && exec "$@"`
-
 // start runs a shell script in a new pod, in a new checkout of the repository.
 func (s *site) start(script string) *pod {
 	s.Helper()
@@ -165,7 +161,7 @@ func (s *site) startCommand(command ...string) *pod {
 	if !s.isBare {
 		command = slices.Concat([]string{tools.Build(s, "./cmd/captf-runner"), "wrap"}, s.flags, []string{"--"}, command)
 	}
-	p.cmd = exec.Command("unshare", append([]string{"--map-root-user", "--mount-proc", "--uts", "--pid", "--fork", "--kill-child", "sh", "-c", asPod, home + "/account", p.name}, command...)...)
+	p.cmd = exec.Command("unshare", append([]string{"--map-root-user", "--mount-proc", "--uts", "--pid", "--fork", "--kill-child", "sh", "-c", kubetest.AsPod, home + "/account", p.name}, command...)...)
 	p.cmd.Dir, p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = p.checkout, append(slices.Clone(s.env), "HOME="+home), &p.stdout, &p.stderr
 	s.check(p.cmd.Start())
 	go func() { _ = p.cmd.Wait(); close(p.ended) }()
