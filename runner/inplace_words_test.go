@@ -16,7 +16,7 @@ import (
 // flags of wrap and of captf state recover, and no operation or other command of captf.
 func TestAdviceInPlace(t *testing.T) {
 	foreign := regexp.MustCompile(`(^|[ \x60])--[a-z][a-z-]*|captf [a-z]+( [a-z]+)?|operation (recover|re\w+)|\bexec\b`)
-	allowed := regexp.MustCompile(`--(on-unknown|adopt-by-name|hide-var|unlock-stale|import|dismiss|suffix|force|wait)$|captf state recover`)
+	allowed := regexp.MustCompile(`--(on-unknown|checkpoint|adopt-by-name|hide-var|unlock-stale|import|dismiss|suffix|force|wait)$|captf state recover`)
 	// These are for approvals, other operations, the relay, or flags that wrap does not have.
 	unreached := []string{
 		"operation/approval.go", "operation/restore.go", "operation/refusal.go", "operation/home.go", "operation/new.go", "operation/plan.go", "operation/exec.go",

@@ -65,7 +65,7 @@ var texts = []struct {
 	{FailureBackend, printed(`(Error (refreshing|loading) state|Failed to (get|load|refresh|unlock) ((destination|source) )?state|Error inspecting states).*(HTTP (response code|error):? ?5\d\d|giving up after)`)},
 	// If a save in the middle of an apply fails, the apply ends with only the backend's own error text, even if the
 	// last save works.
-	{FailureBackend, printed(`Failed to upload state|HTTP error: 5\d\d|/secrets/tfstate-.*` + unreachable + `|` + apiServerTrouble)},
+	{FailureBackend, printed(`[Ff]ailed to upload state|HTTP error: 5\d\d|/secrets/tfstate-.*` + unreachable + `|` + apiServerTrouble)},
 }
 
 // nameless matches a network failure whose text does not say what was being reached. It counts as a failure of the

@@ -26,6 +26,8 @@ func TestClassify(t *testing.T) {
 		{"not a word after a change", failed, `{"@level":"info","@message":"x: Creating...","type":"apply_start","hook":{"resource":{"addr":"a.b"},"action":"create"}}`, FailureCrashed},
 		{"an error, and a crash in it", failed, "Error: Failed to load plugin\n\npanic: x", FailureConfig},
 		{"lock, json", failed, `{"@level":"error","@message":"Error: Error acquiring the state lock","type":"diagnostic","diagnostic":{"severity":"error","summary":"Error acquiring the state lock","detail":"Error message: the state is already locked by another tofu client"}}`, FailureLocked},
+		{"a save that s3 refuses", failed, `{"@level":"error","@message":"Error: x","type":"diagnostic","diagnostic":{"severity":"error","summary":"failed to upload state: operation error S3: PutObject, StatusCode: 429"}}`, FailureBackend},
+		{"a provider's upload", failed, `{"@level":"error","@message":"Error: x","type":"diagnostic","diagnostic":{"severity":"error","summary":"failed to upload state","address":"a.b"}}`, FailureProvider},
 		{"lock, http", failed, "Error: Error acquiring the state lock\n\nError message: HTTP remote state already locked:\nID=1111", FailureLocked},
 		{"no user", failed, "Error refreshing state: HTTP remote state endpoint requires auth", FailureCredentials},
 		{"a user who may not read", failed, "Error refreshing state: HTTP remote state endpoint invalid auth", FailureCredentials},

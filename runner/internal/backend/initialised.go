@@ -72,14 +72,31 @@ var whereabouts = map[string][]string{
 	"oci":     {"namespace", "region OCI_REGION", "bucket", "key"},
 	"oss":     {"bucket", "prefix", "key", "endpoint ALICLOUD_OSS_ENDPOINT OSS_ENDPOINT"},
 	"pg":      {"conn_str PG_CONN_STR", "PGHOST", "PGPORT", "PGDATABASE", "PGSERVICE", "schema_name PG_SCHEMA_NAME", "table_name PG_TABLE_NAME"},
-	"s3":      {"bucket", "key", "endpoints endpoint AWS_ENDPOINT_URL_S3 AWS_S3_ENDPOINT AWS_ENDPOINT_URL"},
+	"s3":      {"bucket", "key", s3Endpoint},
+}
+
+const s3Endpoint = "endpoints endpoint AWS_ENDPOINT_URL_S3 AWS_S3_ENDPOINT AWS_ENDPOINT_URL"
+
+// lookUp returns the value of an entry of [whereabouts].
+func (s *Settings) lookUp(entry string, getenv func(string) string) (value string) {
+	var endpoints struct{ S3 string } // each runtime lists other services here
+	_ = json.Unmarshal([]byte(s.Values["endpoints"]), &endpoints)
+	for _, name := range strings.Fields(entry) {
+		switch {
+		case name == "endpoints":
+			value = endpoints.S3
+		case name == strings.ToUpper(name):
+			value = cmp.Or(value, getenv(name))
+		default:
+			value = cmp.Or(value, s.Values[name])
+		}
+	}
+	return value
 }
 
 // suffix returns the name under which the journal and the Leases of a state are stored. It is the same for every
 // directory, login and version of a runtime that reaches this state.
 func (s *Settings) suffix(getenv func(string) string) string {
-	var endpoints struct{ S3 string } // each runtime lists other services here
-	_ = json.Unmarshal([]byte(s.Values["endpoints"]), &endpoints)
 	entries := whereabouts[s.Kind]
 	if s.Workspace != "" {
 		entries = append(slices.Clone(entries), "workspace_key_prefix")
@@ -87,17 +104,7 @@ func (s *Settings) suffix(getenv func(string) string) string {
 	hash := sha256.New()
 	fmt.Fprintf(hash, "%q", s.Workspace)
 	for _, entry := range entries {
-		names, value := strings.Fields(entry), ""
-		for _, name := range names {
-			switch {
-			case name == "endpoints":
-				value = endpoints.S3
-			case name == strings.ToUpper(name):
-				value = cmp.Or(value, getenv(name))
-			default:
-				value = cmp.Or(value, s.Values[name])
-			}
-		}
+		names, value := strings.Fields(entry), s.lookUp(entry, getenv)
 		if names[0] == "conn_str" || strings.Contains(value, "://") {
 			value = login().ReplaceAllString(value, "$1")
 		}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -54,11 +55,11 @@ func TestCheckpointsAreLimitedInBytes(t *testing.T) {
 func TestHowOftenAnApplySaves(t *testing.T) {
 	const afterEach, atIntervals = "TF_STATE_PERSIST_INTERVAL=9223372037", "TF_STATE_PERSIST_INTERVAL=36028797018963971"
 	for name, tt := range map[string]struct {
-		provider, backend string
-		when              Checkpoints
-		size              int64
-		announced         int
-		want              []string // of all starts
+		provider, backend, endpoint string
+		when                        Checkpoints
+		size                        int64
+		announced                   int
+		want                        []string // of all starts
 	}{
 		"a cloud":             {provider: "aws", want: []string{afterEach}},
 		"only the state":      {provider: "random"},
@@ -67,12 +68,18 @@ func TestHowOftenAnApplySaves(t *testing.T) {
 		"a large state":       {provider: "aws", size: 90 << 10, want: []string{atIntervals}},
 		"a state that tears":  {provider: "aws", size: 900 << 10},
 		"a limited backend":   {provider: "aws", backend: "gcs", want: []string{atIntervals}},
+		"s3":                  {provider: "aws", backend: "s3", want: []string{afterEach}},
+		"R2":                  {provider: "aws", backend: "s3", endpoint: "https://a.r2.cloudflarestorage.com", when: CheckpointsAlways},
+		"sparing":             {provider: "aws", when: CheckpointsSparing, want: []string{atIntervals}},
+		"sparing, a password": {provider: "random", when: CheckpointsSparing, want: []string{afterEach}},
+		"sparing, a key":      {provider: "tls", when: CheckpointsSparing, want: []string{afterEach}},
+		"never, a password":   {provider: "random", when: CheckpointsNever},
 		"a plan proves large": {provider: "aws", announced: 201, want: []string{afterEach, atIntervals}},
 	} {
 		a := newApply(t, tt.provider, terraform)
 		a.secrets.size = tt.size
 		must(t, os.MkdirAll(a.Dir.Data(), 0o700))
-		must(t, os.WriteFile(a.Dir.Configured(), fmt.Appendf(nil, `{"backend": {"type": %q}}`, tt.backend), 0o600))
+		must(t, os.WriteFile(a.Dir.Configured(), fmt.Appendf(nil, `{"backend": {"type": %q, "config": {"endpoint": %q}}}`, tt.backend, tt.endpoint), 0o600))
 		var got []string
 		out, err := a.RunCheckpointed(t.Context(), tt.when, a.command, func(_ context.Context, c step.Command) (step.Outcome, error) {
 			got = append(got, c.Env...)
@@ -99,5 +106,32 @@ func TestApplyWarnsOfCheckpointsWithoutEffect(t *testing.T) {
 				t.Errorf("%s: the result says %q after %v", banner, res.Checkpoint, err)
 			}
 		})
+	}
+}
+
+func TestFailedBackendIsBlamedOnCheckpoints(t *testing.T) {
+	for _, tt := range []struct {
+		backend string
+		when    Checkpoints
+		class   runtime.Failure
+		changes int
+		want    bool
+	}{
+		{"s3", CheckpointsAlways, runtime.FailureBackend, 1, true},
+		{"gcs", CheckpointsAlways, runtime.FailureStateWrite, 1, true},
+		{"s3", CheckpointsAlways, runtime.FailureBackend, 0, false},
+		{"s3", CheckpointsAlways, runtime.FailureProvider, 1, false},
+		{"s3", CheckpointsNever, runtime.FailureBackend, 1, false},
+		{"kubernetes", CheckpointsAlways, runtime.FailureBackend, 1, false},
+	} {
+		a := newApply(t, "aws", terraform)
+		must(t, os.MkdirAll(a.Dir.Data(), 0o700))
+		must(t, os.WriteFile(a.Dir.Configured(), fmt.Appendf(nil, `{"backend": {"type": %q}}`, tt.backend), 0o600))
+		_, _ = a.RunCheckpointed(t.Context(), tt.when, a.command, func(context.Context, step.Command) (step.Outcome, error) {
+			return step.Outcome{Class: tt.class, Output: &runtime.Output{Changes: make([]runtime.Started, tt.changes)}}, io.ErrUnexpectedEOF
+		})
+		if strings.Contains(a.log.String(), "--checkpoint=false") != tt.want {
+			t.Errorf("%+v: the log is %q", tt, &a.log)
+		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 var transient = lazyregexp.New(`Internal error occurred|an error on the server .* has prevented the request|the server is currently unable|` +
 	`server was unable to return a response|[Tt]oo many requests|Timeout: request did not complete|could not be completed at this time|` +
 	`etcdserver: (request timed out|leader changed|no leader)|i/o timeout|TLS handshake timeout|Client\.Timeout|context deadline exceeded|` +
-	`(HTTP error|StatusCode): (5\d\d|429)\b`)
+	`(HTTP error:|StatusCode:|googleapi: Error|googleapi: got HTTP response code) (5\d\d|429)\b`)
 
 // restarting matches what backends say while their server restarts. After repeated 5xx answers, the http backend says
 // "giving up" without a cause. If it does name a cause, that cause has to match by itself.

@@ -19,6 +19,9 @@ func TestOnlySaveFailed(t *testing.T) {
 		want   bool
 	}{
 		"429":                   {also("the server has received too many requests and has asked us to try again later"), true},
+		"429 of gcs":            {also("Failed to upload state to gs://b/s: googleapi: Error 429: slow down"), true},
+		"503 of gcs":            {also("Failed to upload state to gs://b/s: googleapi: got HTTP response code 503 with body:"), true},
+		"403 of gcs":            {also("Failed to upload state to gs://b/s: googleapi: Error 403: denied"), false},
 		"refused connection":    {also(gaveUp + "dial tcp 127.0.0.1:1: connect: connection refused"), true},
 		"lost connection":       {also("write Secret n/tfstate-default-s: http2: client connection lost"), true},
 		"etcd is away":          {also("write Secret n/tfstate-default-s: rpc error: code = Unavailable desc = closing"), true},
