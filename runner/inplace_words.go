@@ -33,6 +33,8 @@ func inPlaceWords(program string, journal []string) *strings.Replacer {
 		"or the operation recover", "or a plan with -out",
 		"destroy or recover looks", "destroy or plan with -out looks",
 		": releasing its lock first", "", // not every command does
+		// That lock is all that keeps a runtime from erasing a damaged state.
+		"the lock stays held: the next pod releases it, and so does the runtime's force-unlock", "the lock stays held: do not release it",
 		"unless the launch was cancelled, ", "",
 		", or approve another plan that has changes", "",
 		"restore a backup with the operation restore, which keeps the damaged bytes",

@@ -10,6 +10,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // TestAdviceInPlace reads every text of the parts that a run in place uses. Once it is reworded, it may name only the
@@ -38,6 +42,18 @@ func TestAdviceInPlace(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestNoAdviceToUnlockADamagedState(t *testing.T) {
+	r := newScriptRun(t)
+	r.deadLock()
+	stored := r.Objects["secrets/"+naming.StateSecret("s", 0)]
+	stored.Data[state.DataKey] = stored.Data[state.DataKey][:20]
+	r.Put("secrets", stored)
+	r.command("plan", 1, result.ExitPerson)
+	if !strings.Contains(r.stderr, "do not release it") || strings.Contains(r.stderr, "force-unlock") {
+		t.Error(r.stderr)
 	}
 }
 

@@ -181,7 +181,7 @@ func (p profile) hints(besideState bool) failure.Hints {
 		hints.LeftLock = func(string) string { return "the next launch releases it" }
 	case p.starter == byScript:
 		hints.Init, hints.DiskFull = "correct the module or its inputs, or run init again", "give the pod more ephemeral storage"
-		hints.DeadHolder = "release it with the runtime's force-unlock"
+		hints.DeadHolder = failure.RuntimeUnlock
 		hints.LeftLock = func(string) string { return "the next pod releases it, and so does the runtime's force-unlock" }
 		hints.Unread = "copy it out of this pod, and push it with the runtime's state push"
 		hints.Whereabouts = func(saved result.Saved, where string) string {

@@ -83,7 +83,7 @@ func TestLockOfSomeoneElseStays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.launch(t, result.ExitRetry, "apply", "ada@laptop")
+	s.launch(t, result.ExitRetry, "apply", "ada@laptop", "the runtime's force-unlock")
 	if holder() != "ada@laptop" || s.kube.Holder(t) != "" {
 		t.Errorf("the lock is held by %q, and the Lease by %q", holder(), s.kube.Holder(t))
 	}

@@ -7,6 +7,7 @@ func TestWaitingRunIsNotHolderOnPG(t *testing.T) {
 	for message, named := range map[string]bool{
 		"Workspace is already locked: default":                                  false,
 		"Cannot lock workspace; already locked for workspace creation: default": false,
+		"Already locked for workspace creation: default":                        false,
 		"ConditionalCheckFailedException":                                       true,
 	} {
 		holder, found := ParseText("Error message: " + message + block)

@@ -12,7 +12,7 @@ var (
 	blockHeader = lazyregexp.New(`(?m)Lock Info:[ \t]*$`)
 	blockField  = lazyregexp.New(`^(ID|Path|Operation|Who|Version|Created|Info):(.*)$`)
 	httpHolder  = lazyregexp.New(`already locked:\s+ID=(\S+)`)
-	pgLocked    = lazyregexp.New(`Workspace\s+is\s+already\s+locked:|already\s+locked\s+for\s+workspace\s+creation`)
+	pgLocked    = lazyregexp.New(`Workspace\s+is\s+already\s+locked:|[Aa]lready\s+locked\s+for\s+workspace\s+creation`)
 )
 
 // ParseText finds the lock info in what a runtime prints when it cannot take or release a lock. The

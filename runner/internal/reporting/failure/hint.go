@@ -31,6 +31,9 @@ const (
 	OtherWorkdir = "make room, or name another directory with --workdir"
 )
 
+// RuntimeUnlock is the advice for a dead holder's lock that no flag of the runner can release.
+const RuntimeUnlock = "release it with the runtime's force-unlock"
+
 // File adds advice to the error of a file operation. The argument hint is the usual advice, and the argument full is
 // the advice for a full disk. Too many open files get the advice of [OrMoreFiles].
 func File(err error, hint, full string) error {

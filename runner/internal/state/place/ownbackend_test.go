@@ -2,11 +2,13 @@ package place
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -14,10 +16,12 @@ import (
 	"github.com/captf/captf-runner/internal/test/fakeapi"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
 )
 
 const lockKey = "leases/lock-tfstate-default-s"
@@ -167,17 +171,70 @@ func TestStaleIDIsNotUsedOnTheOwnBackendsLock(t *testing.T) {
 	}
 }
 
+// heldBy returns the case of a script in which the probe of the lock names this host.
+func heldBy(host string) string {
+	return `state) printf 'Error: Error acquiring the state lock\n\nLock Info:\n  ID: real\n  Who: root@` + host + `\n' >&2; exit 1 ;;`
+}
+
+// afterKill returns a run after its init. The pod dead-pod has left the Lease.
+func afterKill(t *testing.T, cases string) *run {
+	r := ownRun(t, fakeapi.New(t), naming.Apply)
+	r.stale = "dead"
+	r.cases = cases
+	lease := metav1.ObjectMeta{Name: "lock-tfstate-default-s", Annotations: map[string]string{lock.InfoAnnotation: `{"ID": "dead", "Who": "captf-runner@dead-pod"}`}}
+	r.Put("leases", fakeapi.Object{ObjectMeta: lease, Spec: []byte(`{"holderIdentity": "dead"}`)})
+	must(t, r.init())
+	return r
+}
+
 func TestOwnBackendsLockIsReleasedOnlyIfTheDeadPodHoldsIt(t *testing.T) {
 	for host, released := range map[string]bool{"dead-pod": true, "laptop": false} {
-		r := ownRun(t, fakeapi.New(t), naming.Apply)
-		r.stale = "dead"
-		r.cases = `state) printf 'Error: Error acquiring the state lock\n\nLock Info:\n  ID: real\n  Who: root@` + host + `\n' >&2; exit 1 ;;`
-		lease := metav1.ObjectMeta{Name: "lock-tfstate-default-s", Annotations: map[string]string{lock.InfoAnnotation: `{"ID": "dead", "Who": "captf-runner@dead-pod"}`}}
-		r.Put("leases", fakeapi.Object{ObjectMeta: lease, Spec: []byte(`{"holderIdentity": "dead"}`)})
-		must(t, r.init())
+		r := afterKill(t, heldBy(host))
 		must(t, r.ForceUnlock(t.Context(), r.op))
 		if r.hasRun("force-unlock") != released {
 			t.Errorf("%s holds the lock, want it released: %t\n%s", host, released, r.log)
+		}
+	}
+}
+
+func TestOnlyAReleaseOnConsulIsWaitedOut(t *testing.T) {
+	for _, tt := range []struct {
+		kind, host string
+		waits      bool
+	}{{"consul", "dead-pod", true}, {"consul", "laptop", false}, {"s3", "dead-pod", false}} {
+		r, patience := afterKill(t, heldBy(tt.host)), consulLockDelay
+		if r.Settings.Kind = tt.kind; tt.waits {
+			patience = time.Second / 2
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		if err := r.ForceUnlock(ctx, r.op); (ctx.Err() != nil) != tt.waits {
+			t.Errorf("%+v: %v, %v", tt, ctx.Err(), err)
+		}
+		cancel()
+	}
+}
+
+func TestDeadPodIsForgottenOnlyWithEvidence(t *testing.T) {
+	const refused = "echo 'Error: googleapi: Error 401' >&2; exit 1 ;;"
+	const begins = `echo '{"type": "refresh_start", "@level": "info", "@message": "m", "hook": {"resource": {"addr": "a.b"}}}'; `
+	for name, tt := range map[string]struct {
+		probe, command string
+		locks, isKept  bool
+	}{
+		"a refusal":                {"state) " + refused, refused, true, true},
+		"no holder":                {"state) echo 'Error: Error acquiring the state lock' >&2; exit 1 ;;", refused, true, true},
+		"no host":                  {heldBy(""), refused, true, true},
+		"another host":             {heldBy("laptop"), refused, true, false},
+		"a free lock":              {"", refused, true, false},
+		"a command succeeds":       {"state) " + refused, ";;", true, false},
+		"one that takes no lock":   {"state) " + refused, ";;", false, true},
+		"one that locks and fails": {"state) " + refused, begins + refused, true, false},
+	} {
+		r := afterKill(t, tt.probe+" apply) "+tt.command)
+		must(t, r.ForceUnlock(t.Context(), r.op))
+		_, _ = r.op.Locks.Run(t.Context(), step.Command{Name: step.Refresh, Args: runtime.Args.RefreshOnly, Locks: tt.locks})
+		if r.proxy.HasDead() != tt.isKept {
+			t.Errorf("%s: want the dead pod kept: %t\n%s", name, tt.isKept, r.log)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package place
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/backend"
@@ -57,13 +58,21 @@ func (p *Place) initAndConfirm(ctx context.Context, op *operation.Operation) err
 	return p.checkListedWorkspace(ctx)
 }
 
+// consulLockDelay is how long Consul lets nobody take a lock whose session has ended. The runtimes ask for this value.
+const consulLockDelay = 5 * time.Second
+
 // ForceUnlock releases the stale lock, if there is one.
 func (p *Place) ForceUnlock(ctx context.Context, op *operation.Operation) error {
-	defer op.Recovery.TrustReleased(ctx)
+	unlock := op.Locks.ForceUnlock
 	if p.IsOwnBackend() {
-		return p.proxy.ForceUnlock(ctx)
+		unlock = p.proxy.ForceUnlock
 	}
-	return op.Locks.ForceUnlock(ctx)
+	err := unlock(ctx)
+	op.Recovery.TrustReleased(ctx)
+	if p.Settings.Kind == "consul" && op.Locks.ReleasedStale() != "" {
+		timeout.Pause(ctx, p.steps.Stop, consulLockDelay) // the next step notices a stop
+	}
+	return err
 }
 
 // StartRelay starts the runner's own state server, through which an apply with checkpoints saves faster than through
