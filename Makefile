@@ -48,14 +48,14 @@ integration: tools ## the tests on real runtimes, etcd, kube-apiserver and S3
 	scripts/test.sh integration
 
 matrix-tools:
-	scripts/tools/conda.sh tofu terraform k8s providers aws clouds openstack terragrunt $(if $(filter-out 0,$(FULL)),oci services conftest)
+	scripts/tools/conda.sh tofu terraform k8s providers aws clouds openstack terragrunt $(if $(filter-out 0,$(FULL)),oci services backends conftest)
 	scripts/tools/build.sh probe image
 
 matrix: matrix-tools ## the tests on every supported runtime version, with real providers (needs micromamba)
 	scripts/test.sh matrix
 
 privileged: tools ## the tests that mount disks, change owners or run as PID 1 (as root; needs micromamba)
-	scripts/tools/conda.sh providers terragrunt
+	scripts/tools/conda.sh providers terragrunt $(if $(filter-out 0,$(FULL)),backends)
 	scripts/test.sh privileged
 
 e2e: tools ## the tests in docker and in a temporary cluster (as root; installs Debian packages)

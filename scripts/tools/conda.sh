@@ -11,6 +11,7 @@
 #   oci
 #   services    the same with the postgresql, vault and random providers, to .tools/services, and PostgreSQL, Vault
 #               and helm, to .tools/bin; root's PostgreSQL is kept in /var/cache/captf-runner
+#   backends    servers for states, to .tools/bin: moto, PostgreSQL, Consul, and Azurite from npm with Node.js
 #   k8s         etcd, the Kubernetes components and kubectl, to .tools/bin
 #   goreleaser  to .tools/bin, as are the groups shellcheck, conftest and terragrunt
 set -euo pipefail
@@ -61,6 +62,29 @@ mirror() { # NAME PROVIDER=VERSION...
 	ln -sfn "$prefix/plugins" "$tools/$1"
 }
 
+moto() {
+	install moto=5.1.22 python=3.13
+	ln -sf "$prefix/bin/moto_server" "$tools/bin/"
+}
+
+postgresql() {
+	# PostgreSQL refuses root, so root's tests run it as nobody, who cannot enter root's cache. It cannot be moved.
+	[ "$EUID" != 0 ] || readable=/var/cache/captf-runner
+	below=${readable:-} install postgresql=18.6
+	ln -sf "$prefix"/bin/{initdb,postgres,psql} "$tools/bin/"
+}
+
+azurite() { # VERSION; its makers publish it only on npm
+	install nodejs=22.22.3
+	local dir=$prefix/azurite-$1
+	if [ ! -e "$dir/.complete" ]; then
+		say "installing azurite=$1"
+		PATH=$prefix/bin:$PATH npm install --prefix "$dir" --ignore-scripts --no-audit --no-fund --no-update-notifier --loglevel error "azurite@$1" >&2
+		touch "$dir/.complete"
+	fi
+	ln -sf "$prefix/bin/node" "$dir/node_modules/.bin/azurite-blob" "$tools/bin/"
+}
+
 command -v micromamba >/dev/null || { say "micromamba is not on PATH: install it to get the released runtimes and providers"; exit 1; }
 mkdir -p "$tools/bin" "$tools/image-runtimes"
 lock "$cache"
@@ -71,22 +95,25 @@ for group in "$@"; do
 	providers) mirror providers "${providers[@]}" ;;
 	aws)
 		mirror aws aws=6.46.0 random=3.9.0
-		install moto=5.1.22 python=3.13
-		ln -sf "$prefix/bin/moto_server" "$tools/bin/"
+		moto
 		;;
 	clouds) mirror clouds google=7.33.0 azurerm=4.74.0 helm=3.1.2 ;;
 	openstack) mirror openstack openstack=1.31.0 ;;
 	oci) mirror oci oci=8.3.0 ;;
 	services)
 		mirror services postgresql=1.26.0 vault=5.9.0 random=3.9.0
-		# PostgreSQL refuses root, so root's tests run it as nobody, who cannot enter root's cache. It cannot be moved.
-		[ "$EUID" != 0 ] || readable=/var/cache/captf-runner
-		below=${readable:-} install postgresql=18.6
-		ln -sf "$prefix"/bin/{initdb,postgres,psql} "$tools/bin/"
+		postgresql
 		install vault=2.0.1
 		ln -sf "$prefix/bin/vault" "$tools/bin/"
 		install kubernetes-helm=3.19.0
 		ln -sf "$prefix/bin/helm" "$tools/bin/"
+		;;
+	backends)
+		moto
+		postgresql
+		azurite 3.35.0
+		install consul=1.7.3
+		ln -sf "$prefix/bin/consul" "$tools/bin/"
 		;;
 	k8s)
 		install "${k8s[@]}"
@@ -108,6 +135,6 @@ for group in "$@"; do
 		install terragrunt=1.0.6
 		ln -sf "$prefix/bin/terragrunt" "$tools/bin/"
 		;;
-	*) say "unknown group $group: use tofu, terraform, providers, aws, clouds, openstack, oci, services, k8s, goreleaser, shellcheck, conftest or terragrunt"; exit 2 ;;
+	*) say "unknown group $group: use tofu, terraform, providers, aws, clouds, openstack, oci, services, backends, k8s, goreleaser, shellcheck, conftest or terragrunt"; exit 2 ;;
 	esac
 done
