@@ -10,13 +10,17 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // TestAdviceInPlace reads every text of the parts that a run in place uses. Once it is reworded, it may name only the
 // flags of wrap and of captf state recover, and no operation or other command of captf.
 func TestAdviceInPlace(t *testing.T) {
 	foreign := regexp.MustCompile(`(^|[ \x60])--[a-z][a-z-]*|captf [a-z]+( [a-z]+)?|operation (recover|re\w+)|\bexec\b`)
-	allowed := regexp.MustCompile(`--(on-unknown|adopt-by-name|hide-var|unlock-stale|import|dismiss|suffix|force|wait)$|captf state recover`)
+	allowed := regexp.MustCompile(`--(on-unknown|checkpoint|adopt-by-name|hide-var|unlock-stale|import|dismiss|suffix|force|wait)$|captf state recover`)
 	// These are for approvals, other operations, the relay, or flags that wrap does not have.
 	unreached := []string{
 		"operation/approval.go", "operation/restore.go", "operation/refusal.go", "operation/home.go", "operation/new.go", "operation/plan.go", "operation/exec.go",
@@ -38,6 +42,18 @@ func TestAdviceInPlace(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestNoAdviceToUnlockADamagedState(t *testing.T) {
+	r := newScriptRun(t)
+	r.deadLock()
+	stored := r.Objects["secrets/"+naming.StateSecret("s", 0)]
+	stored.Data[state.DataKey] = stored.Data[state.DataKey][:20]
+	r.Put("secrets", stored)
+	r.command("plan", 1, result.ExitPerson)
+	if !strings.Contains(r.stderr, "do not release it") || strings.Contains(r.stderr, "force-unlock") {
+		t.Error(r.stderr)
 	}
 }
 
