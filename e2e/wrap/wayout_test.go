@@ -18,10 +18,10 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// fromTheGuide returns a command of docs/wrap.md, for the state of [scriptRepo].
+// fromTheGuide returns a command of docs/troubleshooting.md, for the state of [scriptRepo].
 func (s *site) fromTheGuide(pattern string) string {
 	s.Helper()
-	guide, err := os.ReadFile("../../docs/wrap.md")
+	guide, err := os.ReadFile("../../docs/troubleshooting.md")
 	s.check(err)
 	command := regexp.MustCompile(pattern).Find(guide)
 	if command == nil {
@@ -38,11 +38,11 @@ func TestWaysOutOfAFailedInit(t *testing.T) {
 		s := newSite(t, terraform, scriptRepo("kubernetes", twoFiles))
 		held := lock.Claim{Name: naming.LockLease("app"), Labels: naming.BackendSelector("app", nil), Info: lock.Info{ID: "of-init", Who: "root@" + s.run(0, "true").name}}
 		s.check(lock.Acquire(t.Context(), s.client.CoordinationV1().Leases(s.namespace), held))
-		s.run(1, script).says("docs/wrap.md")
-		if shown := s.captf(s.fromTheGuide("captf lock show [^`]*") + " || true"); !strings.Contains(shown, "of-init") || !strings.Contains(shown, "docs/wrap.md") {
+		s.run(1, script).says("docs/troubleshooting.md")
+		if shown := s.captf(s.fromTheGuide("captf lock show --suffix [^`]*") + " || true"); !strings.Contains(shown, "of-init") || !strings.Contains(shown, "docs/troubleshooting.md") {
 			t.Errorf("lock show says:\n%s", shown)
 		}
-		s.captf(strings.Replace(s.fromTheGuide("captf lock release [^`]*"), "ID", "of-init", 1))
+		s.captf(strings.Replace(s.fromTheGuide("captf lock release --suffix [^`]*"), "ID", "of-init", 1))
 		s.run(0, script).says("2 added")
 	})
 	t.Run("a torn state", func(t *testing.T) {
@@ -67,7 +67,12 @@ func TestWaysOutOfAFailedInit(t *testing.T) {
 		second.Data["tfstate"] = second.Data["tfstate"][1:]
 		_, err = secrets.Update(t.Context(), second, metav1.UpdateOptions{})
 		s.check(err)
-		s.run(1, script).says("docs/wrap.md")
+		// If init does not notice the damage, the plan does.
+		if torn := s.start(script); torn.wait() == 1 {
+			torn.says("docs/troubleshooting.md")
+		} else {
+			torn.ends(4).says("captf-runner run --op recover", "do not release it")
+		}
 
 		s.isBare = true
 		mend := strings.NewReplacer("/src", "$PWD/app", "/tmp/work", "$TMPDIR/work").Replace(s.fromTheGuide(`(?m)^run --op.*`))
