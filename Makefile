@@ -55,7 +55,7 @@ matrix: matrix-tools ## the tests on every supported runtime version, with real 
 	scripts/test.sh matrix
 
 privileged: tools ## the tests that mount disks, change owners or run as PID 1 (as root; needs micromamba)
-	scripts/tools/conda.sh providers terragrunt $(if $(filter-out 0,$(FULL)),backends)
+	scripts/tools/conda.sh providers terragrunt $(if $(filter-out 0,$(FULL)),aws clouds services backends)
 	scripts/test.sh privileged
 
 e2e: tools ## the tests in docker and in a temporary cluster (as root; installs Debian packages)

@@ -39,7 +39,7 @@ func TestKilledApplyOnAWS(t *testing.T) {
 		killed.awaitJournal(restsAt("aws_vpc.main"))
 		killed.kill()
 		release()
-		s.run(0, script+"; $TF plan -detailed-exitcode -var content=one").isProtected().says("imported what an earlier run had created")
+		s.run(0, script+"; $TF plan -detailed-exitcode -var content=one").isProtected().says("aws_vpc.main (ID vpc-")
 		if found := cloud.Query(t, "ec2", "Action=DescribeVpcs&Filter.1.Name=cidr&Filter.1.Value.1=10.77.0.0/16"); strings.Count(found, "<vpcId>") != 1 {
 			t.Errorf("want one VPC: %s", found)
 		}
@@ -47,19 +47,19 @@ func TestKilledApplyOnAWS(t *testing.T) {
 	})
 }
 
-// claimingRepo has a Helm release that waits for a volume claim if the variable claims is true. Only the test can bind that.
-func claimingRepo() map[string]string {
+// waitingRepo has a Helm release that waits for a load balancer if the variable waits is true. Only the test can give it one.
+func waitingRepo() map[string]string {
 	repo := scriptRepo("s3", `
-		variable "claims" { type = bool }
+		variable "waits" { type = bool }
 		resource "helm_release" "shop" {
 		  name      = "shop"
 		  namespace = file("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
 		  chart     = "./chart"
-		  values    = [yamlencode({ claims = var.claims })]
+		  values    = [yamlencode({ waits = var.waits })]
 		}`)
 	repo["app/chart/Chart.yaml"] = "apiVersion: v2\nname: shop\nversion: 1.0.0\n"
-	repo["app/chart/templates/all.yaml"] = `{{ if .Values.claims }}
-{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: shop}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+	repo["app/chart/templates/all.yaml"] = `{{ if .Values.waits }}
+{apiVersion: v1, kind: Service, metadata: {name: shop}, spec: {type: LoadBalancer, ports: [{port: 80}]}}
 {{ end }}`
 	return repo
 }
@@ -68,16 +68,16 @@ func TestDisturbedHelmRelease(t *testing.T) {
 	for name, c := range map[string]struct{ upgrades, evicts bool }{"killed install": {}, "killed upgrade": {upgrades: true}, "evicted upgrade": {true, true}} {
 		t.Run(name, func(t *testing.T) {
 			harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
-				bareAndWrapped(t, runtime, claimingRepo(), func(s *site) []string {
+				bareAndWrapped(t, runtime, waitingRepo(), func(s *site) []string {
 					s.useMirror(tools.Clouds(t))
 					s.grantAll()
-					apply, claims := opening("s3")+"exec $TF apply -auto-approve -var claims=", s.client.CoreV1().PersistentVolumeClaims(s.namespace)
+					apply, services := opening("s3")+"exec $TF apply -auto-approve -var waits=", s.client.CoreV1().Services(s.namespace)
 					if c.upgrades {
 						s.run(0, apply+"false")
 						time.Sleep(10 * time.Second) // two revisions within moments could be of the same update
 					}
 					p := s.start(apply + "true")
-					p.await("the claim", func() bool { _, err := claims.Get(t.Context(), "shop", metav1.GetOptions{}); return err == nil })
+					p.await("the Service", func() bool { _, err := services.Get(t.Context(), "shop", metav1.GetOptions{}); return err == nil })
 					isKilled := !c.evicts && !s.isBare
 					if c.evicts {
 						p.evict()
@@ -86,10 +86,16 @@ func TestDisturbedHelmRelease(t *testing.T) {
 						time.Sleep(3 * time.Second)
 						p.kill()
 					}
-					_, err := claims.Patch(t.Context(), "shop", types.MergePatchType, []byte(`{"status": {"phase": "Bound"}}`), metav1.PatchOptions{}, "status")
-					s.check(err)
-					if p.wait(); isKilled {
-						t.Log(s.run(0, apply+"true").isProtected().says("will perform the following actions"))
+					if isKilled {
+						p = s.start(apply + "true")
+					}
+					p.await("the end", func() bool { // a retry may make the Service anew
+						_, _ = services.Patch(t.Context(), "shop", types.MergePatchType, []byte(`{"status": {"loadBalancer": {"ingress": [{"hostname": "shop.test"}]}}}`), metav1.PatchOptions{}, "status")
+						time.Sleep(200 * time.Millisecond)
+						return p.hasEnded()
+					})
+					if p.wait(); !c.evicts {
+						p.ends(0).isProtected().says("will perform the following actions")
 					}
 					revisions, err := s.client.CoreV1().Secrets(s.namespace).List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm"})
 					s.check(err)

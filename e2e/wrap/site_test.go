@@ -241,11 +241,6 @@ func (p *pod) evict() {
 	}()
 }
 
-func (p *pod) awaitText(text string) {
-	p.Helper()
-	p.await(text, func() bool { return strings.Contains(p.String(), text) })
-}
-
 func (p *pod) kill() {
 	p.Helper()
 	p.signal(syscall.SIGKILL)

@@ -4,6 +4,7 @@ package wrap
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -81,8 +82,7 @@ func TestEndlessRolloutThatWasPlannedInAnotherPod(t *testing.T) {
 				last.kill()
 				last = s.start(opening("s3") + "$TF plan -out=plan -var image=new; $TF apply plan")
 			}
-			defer func() { t.Log(&last.stderr) }()
-			return []string{fmt.Sprint("succeeds: ", last.wait() == 0)}
+			return []string{fmt.Sprint(last.wait(), strings.Contains(last.String(), "Waiting for rollout"))}
 		})
 	})
 }

@@ -35,7 +35,7 @@ func (s *Saver) push(ctx context.Context, state tfstate.File) error {
 	defer cancel()
 	stop := runtime.NewStop(min(maxPress, time.Duration(pressShare*float64(s.steps.Stop.Budget()))))
 	defer context.AfterFunc(ctx, func() { stop.Request(context.Cause(ctx)) })()
-	p := &pusher{once: func(attempt int) error { return s.pushOnce(ctx, stop, state, attempt) }, fault: s.fault}
+	p := &pusher{once: func(attempt int) error { return s.pushOnce(ctx, stop, state, attempt) }, fault: s.fault, stop: s.steps.Stop}
 	return s.steps.Console.Step(step.StatePush, func() error {
 		pauses := backoff.WithContext(timeout.Backoff(time.Second, 15*time.Second), ctx)
 		err := backoff.RetryNotify(p.try, pauses, func(err error, pause time.Duration) {
@@ -55,7 +55,8 @@ func (s *Saver) fault() error {
 // pusher holds what the attempts of one push have in common.
 type pusher struct {
 	once      func(attempt int) error
-	fault     func() error // returns an error of the disk that the state goes to
+	fault     func() error  // returns an error of the disk that the state goes to
+	stop      *runtime.Stop // of the run
 	attempts  int
 	forbidden time.Time // time of the first forbidden attempt
 	last      error
@@ -70,6 +71,9 @@ func (p *pusher) try() error {
 	if fault := p.fault(); fault != nil {
 		p.last = fault
 		return backoff.Permanent(fault) // a person has to fix this
+	}
+	if p.stop.Overdue() { // the time that is left is needed to store the state elsewhere
+		return backoff.Permanent(p.last)
 	}
 	if !errors.Is(p.last, errForbidden) {
 		return p.last

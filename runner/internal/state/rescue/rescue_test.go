@@ -50,7 +50,7 @@ func TestPusherGivesUp(t *testing.T) {
 		"the disk of a local run":  {err: unreachable, fault: full, forever: true},
 		"saved in spite of a disk": {fault: full},
 	} {
-		p := &pusher{once: func(int) error { return row.err }, fault: func() error { return row.fault }}
+		p := &pusher{once: func(int) error { return row.err }, fault: func() error { return row.fault }, stop: runtime.NewStop(0)}
 		if row.since > 0 {
 			p.forbidden = time.Now().Add(-row.since)
 		}
@@ -113,5 +113,15 @@ func TestNoPushWithoutRoomForItsChunks(t *testing.T) {
 	_, _ = rand.Read(large.Bytes)
 	if err := s.pushOnce(t.Context(), s.steps.Stop, large, 1); !errors.Is(err, errForbidden) || !strings.Contains(err.Error(), "chunk 2") {
 		t.Errorf("the push has ended with %v", err)
+	}
+}
+
+func TestPushIsNotRepeatedOnceTheStopIsOverdue(t *testing.T) {
+	for budget, isLast := range map[time.Duration]bool{-1: true, time.Hour: false} {
+		p := &pusher{once: func(int) error { return errors.New("refused") }, fault: func() error { return nil }, stop: runtime.NewStop(budget)}
+		p.stop.Request(errors.New("evicted"))
+		if err := p.try(); errors.As(err, new(*backoff.PermanentError)) != isLast {
+			t.Errorf("with a budget of %s: %#v", budget, err)
+		}
 	}
 }
