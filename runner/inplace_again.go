@@ -21,6 +21,7 @@ func (p *inPlace) hasMark(m mark.Mark) bool { return m.IsIn(p.options.Workdir) }
 // recoverUnlessMisled takes the steps that come before the caller's command. It returns errAgain if they, or those of an
 // earlier command, have released a lock or changed the state after a state command.
 func (p *inPlace) recoverUnlessMisled(ctx context.Context, steps ...func(context.Context) error) error {
+	// Only the journal makes a recovery add or remove objects. An interrupted update is at most refreshed.
 	op, watches := p.operation, p.hasMark(mark.State) && p.left.Pending && len(steps) > 0
 	version := func() (now journal.StateVersion) {
 		if watches {

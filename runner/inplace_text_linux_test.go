@@ -154,3 +154,12 @@ func TestPullSkipsTheProvidersUnlessTheCallerNamesItsOwn(t *testing.T) {
 		}
 	}
 }
+
+func TestErrorOfACommandThatWasToStartAgainIsShown(t *testing.T) {
+	r := newTextRun(t, "exec sh announce")
+	r.write("src/announce", `trap 'echo Error: of its own >&2; exit 1' INT; seq -f '  # a.b[%g] will be created' 201; for i in $(seq 600); do sleep 0.05; done`)
+	r.options.Checkpoint = true
+	if r.command(ownApply, 1, result.ExitFailed); !strings.Contains(r.stderr, "of its own") {
+		t.Errorf("standard error has %q", r.stderr)
+	}
+}

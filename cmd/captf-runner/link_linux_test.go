@@ -70,3 +70,11 @@ func TestScriptThatHasToStartAgain(t *testing.T) {
 		t.Errorf("a plan has run:\n%s", log)
 	}
 }
+
+func TestOnlyThePodsStopIsPatientWithAShim(t *testing.T) {
+	startWrap(t, true, shim(`kill $PPID; exec sleep 60`)+`tofu plan; true`).ends(0, `"for at most"=1m`)
+	w := startWrap(t, true, shim(`echo working; exec sleep 60`)+`tofu plan`)
+	w.awaits("working")
+	_ = w.Process.Signal(syscall.SIGTERM)
+	w.ends(3, "the pod's grace period")
+}

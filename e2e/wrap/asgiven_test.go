@@ -96,3 +96,21 @@ func TestLargePlanStartsTwiceOnlyIfThatIsSafe(t *testing.T) {
 		})
 	}
 }
+
+func TestLargePlanThatFailsPrintsItsOwnBytes(t *testing.T) {
+	const root = probeProvider + `
+		resource "terraform_data" "many" {
+		  count = 400
+		  input = format("%0800d", 1)
+		}
+		resource "probe_file" "last" {
+		  path       = "last"
+		  fail       = "plan"
+		  depends_on = [terraform_data.many]
+		}`
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		bareAndWrapped(t, runtime, scriptRepo("s3", root), func(s *site) []string {
+			return s.run(1, opening("s3")+"$TF apply -auto-approve").says("many[399]", "told to fail").streams()
+		})
+	})
+}

@@ -69,3 +69,19 @@ func TestKilledCommandThatHasSteppedAsideCreatesNothingMore(t *testing.T) {
 		})
 	})
 }
+
+// The shim neither becomes the runtime nor passes a signal on, and no kubelet ends the wait.
+func TestTimeoutEndsAnApplyBehindAShim(t *testing.T) {
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		bareAndWrapped(t, runtime, scriptRepo("s3", twoFiles), func(s *site) []string {
+			s.useShim(`$real "$@"; exit`)
+			s.gate("before-create-second")
+			s.run(0, opening("s3")+`
+				timeout 600 $TF apply -auto-approve -var content=one &
+				until [ -e $PROBE_GATES/before-create-second.reached ]; do sleep 0.05; done
+				timer=$!; (sleep 30; rm $PROBE_GATES/*) &
+				kill -ALRM $timer; wait $timer || true`)
+			return s.calls()
+		})
+	})
+}

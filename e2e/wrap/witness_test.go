@@ -32,7 +32,7 @@ resource "probe_file" "odd" {
   fail     = var.day == 2 && each.key != "a b" ? "create" : null
 }
 resource "probe_file" "undeletable" {
-  path = "${var.world}/undeletable${var.day}"
+  path = "${var.world}/undeletable${min(var.day, 2)}" # two deletes of one address would race
   fail = var.day == 1 ? "delete" : null
   lifecycle { create_before_destroy = true }
 }

@@ -202,3 +202,14 @@ func TestLinesOfAnActionNameItsInvocation(t *testing.T) {
 		}
 	}
 }
+
+// A resource may have several deposed objects.
+func TestSuccessOfOneDeleteDoesNotHideTheFailureOfAnother(t *testing.T) {
+	var o Output
+	for _, kind := range []string{applyStart, applyStart, applyErrored, applyComplete} {
+		o.event(Event{Type: kind, Hook: &Hook{Resource: Resource{Addr: "a.b"}, Action: "delete"}})
+	}
+	if !o.Changes[0].Ended || !o.Changes[1].Failed {
+		t.Errorf("the changes are %+v", o.Changes)
+	}
+}

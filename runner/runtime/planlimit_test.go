@@ -18,6 +18,7 @@ func TestPlanLimitActsOnlyWhileThePlanIsAnnounced(t *testing.T) {
 		"at the limit":              {reads: []string{planned("create", 2), summary}},
 		"past it":                   {reads: []string{read, planned("create", 2), planned("delete", 1), summary}, stops: true},
 		"the plan has ended":        {reads: []string{planned("create", 3) + summary, planned("create", 1)}},
+		"the plan has failed":       {reads: []string{"OpenTofu planned the following actions, but then encountered a problem:\n", planned("create", 3)}},
 		"moves save no state":       {reads: []string{planned("move", 3)}},
 		"more may be in the pipe":   {reads: []string{(planned("create", 3) + strings.Repeat(" ", readSize))[:readSize], summary}},
 		"a saved plan is under way": {reads: []string{planned("create", 3) + `{"type":"apply_start"}`}},

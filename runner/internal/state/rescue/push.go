@@ -22,6 +22,10 @@ const forbiddenTime = 10 * time.Second
 // before this push. The next attempt then releases it.
 const pushWait = 15 * time.Second
 
+// latePush is the time for a push after a runtime has used up the stop budget, as a patient stop allows. The rest of the
+// pod's grace period is needed to store the state elsewhere.
+const latePush = 2 * time.Second
+
 // How long reading the state back may take. Once a stop is requested, it is a share of the
 // remaining stop budget.
 const (
@@ -31,11 +35,11 @@ const (
 
 // push pushes a state under the lock and without -force, and repeats that with exponential backoff.
 func (s *Saver) push(ctx context.Context, state tfstate.File) error {
-	ctx, cancel := timeout.Share(ctx, s.steps.Stop, max(s.steps.Budget.Total, minPush), pushShare)
+	ctx, cancel := s.pushTime(ctx)
 	defer cancel()
 	stop := runtime.NewStop(min(maxPress, time.Duration(pressShare*float64(s.steps.Stop.Budget()))))
 	defer context.AfterFunc(ctx, func() { stop.Request(context.Cause(ctx)) })()
-	p := &pusher{once: func(attempt int) error { return s.pushOnce(ctx, stop, state, attempt) }, fault: s.fault, stop: s.steps.Stop}
+	p := &pusher{once: func(attempt int) error { return s.pushOnce(ctx, stop, state, attempt) }, fault: s.fault}
 	return s.steps.Console.Step(step.StatePush, func() error {
 		pauses := backoff.WithContext(timeout.Backoff(time.Second, 15*time.Second), ctx)
 		err := backoff.RetryNotify(p.try, pauses, func(err error, pause time.Duration) {
@@ -43,6 +47,12 @@ func (s *Saver) push(ctx context.Context, state tfstate.File) error {
 		})
 		return timeout.WithLast(ctx, err, p.last)
 	})
+}
+
+// pushTime returns the context for all attempts of a push.
+func (s *Saver) pushTime(ctx context.Context) (context.Context, context.CancelFunc) {
+	limit := min(max(s.steps.Budget.Total, minPush), max(s.steps.Stop.Left(), latePush))
+	return timeout.Share(ctx, s.steps.Stop, limit, pushShare)
 }
 
 func (s *Saver) fault() error {
@@ -55,8 +65,7 @@ func (s *Saver) fault() error {
 // pusher holds what the attempts of one push have in common.
 type pusher struct {
 	once      func(attempt int) error
-	fault     func() error  // returns an error of the disk that the state goes to
-	stop      *runtime.Stop // of the run
+	fault     func() error // returns an error of the disk that the state goes to
 	attempts  int
 	forbidden time.Time // time of the first forbidden attempt
 	last      error
@@ -71,9 +80,6 @@ func (p *pusher) try() error {
 	if fault := p.fault(); fault != nil {
 		p.last = fault
 		return backoff.Permanent(fault) // a person has to fix this
-	}
-	if p.stop.Overdue() { // the time that is left is needed to store the state elsewhere
-		return backoff.Permanent(p.last)
 	}
 	if !errors.Is(p.last, errForbidden) {
 		return p.last

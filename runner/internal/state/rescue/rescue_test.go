@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cenkalti/backoff/v4"
@@ -50,7 +51,7 @@ func TestPusherGivesUp(t *testing.T) {
 		"the disk of a local run":  {err: unreachable, fault: full, forever: true},
 		"saved in spite of a disk": {fault: full},
 	} {
-		p := &pusher{once: func(int) error { return row.err }, fault: func() error { return row.fault }, stop: runtime.NewStop(0)}
+		p := &pusher{once: func(int) error { return row.err }, fault: func() error { return row.fault }}
 		if row.since > 0 {
 			p.forbidden = time.Now().Add(-row.since)
 		}
@@ -116,12 +117,19 @@ func TestNoPushWithoutRoomForItsChunks(t *testing.T) {
 	}
 }
 
-func TestPushIsNotRepeatedOnceTheStopIsOverdue(t *testing.T) {
-	for budget, isLast := range map[time.Duration]bool{-1: true, time.Hour: false} {
-		p := &pusher{once: func(int) error { return errors.New("refused") }, fault: func() error { return nil }, stop: runtime.NewStop(budget)}
-		p.stop.Request(errors.New("evicted"))
-		if err := p.try(); errors.As(err, new(*backoff.PermanentError)) != isLast {
-			t.Errorf("with a budget of %s: %#v", budget, err)
-		}
+func TestLatePushLeavesTimeToStoreTheStateElsewhere(t *testing.T) {
+	for used, want := range map[time.Duration]time.Duration{time.Second: 10 * time.Second, 21 * time.Second: latePush} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &Saver{steps: &step.Runner{Stop: runtime.NewStop(20 * time.Second), Budget: &timeout.LockBudget{}}}
+			s.steps.Stop.Patient = true
+			s.steps.Stop.Request(errors.New("evicted"))
+			time.Sleep(used)
+			began := time.Now()
+			ctx, cancel := s.pushTime(t.Context())
+			defer cancel()
+			if <-ctx.Done(); time.Since(began) != want {
+				t.Errorf("%s after the signal, a push gets %s", used, time.Since(began))
+			}
+		})
 	}
 }
