@@ -20,12 +20,12 @@ func TestEvictedScript(t *testing.T) {
 	const (
 		apply      = "$TF apply -auto-approve -var content=one"
 		local      = "cd app; rm backend.tf; $TF init\n"
-		forwarding = "sh ./inner & trap 'kill $!' TERM; wait || wait"
+		forwarding = "sh ./inner & trap 'sleep 0.5; kill $!' TERM; wait || wait"
 	)
 	for name, c := range map[string]struct{ script, inner, shim string }{
 		"copies its local state": {script: local + apply + " -backup=-; cp terraform.tfstate $KEPT"},
-		"stores it in a trap":    {script: local + forwarding, inner: "trap 'sleep 1 && cp terraform.tfstate $KEPT' TERM; " + apply},
-		"forwards to a runtime":  {script: local + forwarding + "; cp terraform.tfstate $KEPT", inner: "exec " + apply},
+		"stores it in a trap":    {script: local + forwarding, inner: "trap 'trap - TERM; sleep 1 && cp terraform.tfstate $KEPT' TERM; " + apply},
+		"forwards to a runtime":  {script: local + forwarding + "; cp terraform.tfstate $KEPT", inner: "exec $BIN/" + apply},
 		"destroys after a failure": {
 			script: opening("s3") + "trap 'exit 1' TERM; sh ./inner", inner: apply + " || $TF destroy -auto-approve -var content=one",
 		},
@@ -34,7 +34,7 @@ func TestEvictedScript(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
 				bareAndWrapped(t, runtime, scriptRepo("s3", stubbornFiles), func(s *site) []string {
-					s.repo["app/inner"], s.env = c.inner, append(s.env, "KEPT="+s.path("buckets/states/kept"))
+					s.repo["app/inner"], s.env = c.inner, append(s.env, "BIN="+s.path("bin"), "KEPT="+s.path("buckets/states/kept"))
 					if c.shim != "" {
 						s.useShim(c.shim)
 					}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -49,7 +50,6 @@ func TestEndlessRolloutThatWasPlannedInAnotherPod(t *testing.T) {
 	const root = ownCluster + `
 		variable "image" {}
 		resource "kubernetes_deployment_v1" "shop" {
-		  wait_for_rollout = var.image != "old"
 		  metadata {
 		    namespace = local.namespace
 		    name      = "shop"
@@ -72,7 +72,13 @@ func TestEndlessRolloutThatWasPlannedInAnotherPod(t *testing.T) {
 		bareAndWrapped(t, runtime, scriptRepo("s3", root), func(s *site) []string {
 			s.useMirror(tools.Providers(t))
 			s.grantAll()
-			s.run(0, opening("s3")+"$TF apply -auto-approve -var image=old")
+			first := s.start(opening("s3") + "$TF apply -auto-approve -var image=old")
+			first.await("the Deployment", func() bool {
+				const ready = `{"status": {"observedGeneration": 1, "replicas": 1, "updatedReplicas": 1, "readyReplicas": 1, "availableReplicas": 1}}`
+				_, err := s.client.AppsV1().Deployments(s.namespace).Patch(t.Context(), "shop", types.MergePatchType, []byte(ready), metav1.PatchOptions{}, "status")
+				return err == nil
+			})
+			first.ends(0)
 			last := s.start(s.planElsewhere("-var image=new"))
 			if !s.isBare {
 				last.await("the rollout", func() bool {
@@ -82,7 +88,7 @@ func TestEndlessRolloutThatWasPlannedInAnotherPod(t *testing.T) {
 				last.kill()
 				last = s.start(opening("s3") + "$TF plan -out=plan -var image=new; $TF apply plan")
 			}
-			return []string{fmt.Sprint(last.wait(), strings.Contains(last.String(), "Waiting for rollout"))}
+			return []string{fmt.Sprint("succeeds: ", last.wait() == 0, ", names it: ", strings.Contains(last.stderr.String(), "kubernetes_deployment_v1.shop"))}
 		})
 	})
 }
