@@ -49,6 +49,7 @@ func TestDestroyThatWasPlannedInAnotherPod(t *testing.T) {
 func TestEndlessRolloutThatWasPlannedInAnotherPod(t *testing.T) {
 	const root = ownCluster + `
 		variable "image" {}
+		resource "terraform_data" "stamp" { input = timestamp() } # only the inputs tell this change from a repair
 		resource "kubernetes_deployment_v1" "shop" {
 		  metadata {
 		    namespace = local.namespace
