@@ -72,8 +72,10 @@ func TestScriptThatHasToStartAgain(t *testing.T) {
 }
 
 func TestOnlyThePodsStopIsPatientWithAShim(t *testing.T) {
-	startWrap(t, true, shim(`kill $PPID; exec sleep 60`)+`tofu plan; true`).ends(0, `"for at most"=1m`)
-	w := startWrap(t, true, shim(`echo working; exec sleep 60`)+`tofu plan`)
+	const waits = "; while sleep 0.02; do :; done"
+	startWrap(t, true, shim("kill $PPID"+waits)+"tofu plan; true").ends(0, `"for at most"=1m`)
+	startWrap(t, true, shim("exec sh -c 'kill $PPID"+waits+"'")+"tofu plan; true").ends(0, "the pod's grace period")
+	w := startWrap(t, true, shim("echo working"+waits)+"tofu plan")
 	w.awaits("working")
 	_ = w.Process.Signal(syscall.SIGTERM)
 	w.ends(3, "the pod's grace period")

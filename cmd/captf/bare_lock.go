@@ -20,7 +20,7 @@ func (b bareState) lock(ctx context.Context) (lock.Finding, lockView, error) {
 		v.Why += "; this Lease only names the pod under wrap, and " + where
 		switch found.Verdict {
 		case lock.Stale:
-			v.Next = "run the Job again, which releases both"
+			v.Next = "run the Job again, which releases both; if it applies a plan from another Job, run that one first"
 		case lock.Foreign:
 			v.Next = "only when you are certain that the holder is dead, release the real lock with force-unlock, and then this one: " + b.release(v)
 		}

@@ -64,7 +64,7 @@ from it. The updates and actions that were interrupted follow. This command neve
 			location := cmp.Or(j.Location, ledger.Location)
 			isWrapped := location != "" && file == ""
 			if isWrapped {
-				a.note("State: " + location + ". Once no question is open, run its Job again.")
+				a.note("State: " + location + ". Once no question is open, run its Job again. If that applies a plan from another Job, run that one first.")
 				stop = cmp.Or(j.Error, ledger.Error)
 			}
 			for _, q := range (question.Facts{Journal: j, Approvals: ledger, Error: stop}).All() {

@@ -68,6 +68,13 @@ func IsInterpreter(pid int) bool {
 	return slices.ContainsFunc(words[:min(len(words), 3)], IsScript) // the kernel puts at most one option before the script
 }
 
+// AwaitsScript reports whether [IsInterpreter] holds for a child of this process.
+func AwaitsScript() bool {
+	return slices.ContainsFunc(All(), func(pid int) bool {
+		return strings.Contains(Read(pid, "status"), fmt.Sprintf("\nPPid:\t%d\n", os.Getpid())) && IsInterpreter(pid)
+	})
+}
+
 // IsScript reports whether a file begins with #!.
 func IsScript(path string) bool {
 	file, _ := os.Open(path) // a nil file reads as nothing

@@ -24,7 +24,7 @@ func (r *Recovery) Pull(ctx context.Context) (tfstate.File, error) {
 	r.Steps.Report.Step(step.StatePull, exit, 1)
 	state, _ := tfstate.Parse(data)
 	if err == nil && state.Instances == nil && len(bytes.TrimSpace(data)) > 0 {
-		err = errors.New("state pull prints no state of version 4")
+		err = errors.New("state pull prints no state of version 4 (if the runtime is a script, make it print its own lines on standard error)")
 	}
 	return state, r.tolerate(err)
 }
