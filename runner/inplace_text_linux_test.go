@@ -124,7 +124,7 @@ func TestSlowCallerHoldsNothingUpAndMissesNothing(t *testing.T) {
 
 func TestLargePlanOfACallerStartsTwiceOnlyIfThatIsSafe(t *testing.T) {
 	const announce = `trap 'echo Error: execution halted >&2; exit 1' INT
-		[ ! -e begun ] || exit 0; touch begun; seq -f '  # a.b[%g] will be created' 201; for i in $(seq $1); do sleep 0.05; done`
+		[ ! -e begun ] || exit 0; touch begun; seq -f '  # a.b[%g] will be created' 210; for i in $(seq $1); do sleep 0.05; done`
 	pipe, writer, _ := os.Pipe()
 	null, _ := os.Open(os.DevNull)
 	defer func(own *os.File) { os.Stdin = own; pipe.Close(); writer.Close(); null.Close() }(os.Stdin)
@@ -157,7 +157,7 @@ func TestPullSkipsTheProvidersUnlessTheCallerNamesItsOwn(t *testing.T) {
 
 func TestErrorOfACommandThatWasToStartAgainIsShown(t *testing.T) {
 	r := newTextRun(t, "exec sh announce")
-	r.write("src/announce", `trap 'echo Error: of its own >&2; exit 1' INT; seq -f '  # a.b[%g] will be created' 201; for i in $(seq 600); do sleep 0.05; done`)
+	r.write("src/announce", `trap 'echo Error: of its own >&2; exit 1' INT; seq -f '  # a.b[%g] will be created' 210; for i in $(seq 600); do sleep 0.05; done`)
 	r.options.Checkpoint = true
 	if r.command(ownApply, 1, result.ExitFailed); !strings.Contains(r.stderr, "of its own") {
 		t.Errorf("standard error has %q", r.stderr)

@@ -204,7 +204,7 @@ func TestLadder(t *testing.T) {
 func TestPatientStopSendsOneSignalAndKeepsItsBudget(t *testing.T) {
 	stop := NewStop(50 * time.Millisecond)
 	stop.Patient = true
-	exit, out := started(t, shell("trap 'echo a signal' INT; echo ready; sleep 0.3"), stop)
+	exit, out := started(t, shell("trap 'echo a signal; sleep 0.3; exit' INT; echo ready; while sleep 0.02; do :; done"), stop)
 	if now := time.Now(); exit.Pressed || exit.Killed || !strings.Contains(out, "a signal") || stop.Deadline().Sub(now) < stop.Budget() {
 		t.Errorf("it has ended with %+v and %q, and the deadline is %s", exit, out, stop.Deadline())
 	}
