@@ -23,6 +23,8 @@ const (
 	saysEnd   = "echo 'a_b.c: Creation complete after 0s [id=c]'\n"
 	saysTotal = "echo 'Apply complete! Resources: 1 added'\n"
 	saysError = `printf '\033[31m╷\n│ Error: refused\n│ \n│   with a_b.c,\n╵\033[0m\n'`
+	// A runtime goes on after this error.
+	saysNoCache = `printf '╷\n│ Error: The specified plugin cache dir /x cannot be opened\n│\n╵\n\nAs a result of the above problems, Terraform may not behave as intended.\n' >&2` + "\n"
 )
 
 // newTextRun has a runtime whose text serves, and whose apply runs this script.
@@ -40,7 +42,7 @@ func TestCallersOwnApplyRunsOnce(t *testing.T) {
 	if !slices.Equal(calls, []string{ownApply + " with TF_CLI_ARGS\n"}) || r.stdout != "\033[1munmasked-secret" || r.stderr != "/DEBUG/\n" {
 		t.Errorf("the commands %q print %q and %q", calls, r.stdout, r.stderr)
 	}
-	r.write("src/apply.sh", "echo Error: Failed to upload state $AWS_SECRET_ACCESS_KEY; exit 1")
+	r.write("src/apply.sh", "echo; echo Error: Failed to upload state $AWS_SECRET_ACCESS_KEY; exit 1")
 	if r.command(ownApply, 1, result.ExitRetry); !strings.Contains(r.stderr, "captf-runner: ") || strings.Contains(r.stderr, "unmasked") {
 		t.Errorf("want a masked closing line: %s", r.stderr)
 	}
@@ -79,7 +81,7 @@ func TestWhatAnApplyWithoutJSONLeaves(t *testing.T) {
 		"a failure":                     {apply: starts + logsError + saysError + ">&2; exit 1", exit: 1},
 		"merged streams":                {apply: starts + logsError + saysError + "; exit 1", exit: 1},
 		"an error before the text":      {apply: saysError + ">&2; sleep 0.1\n" + starts + "exit 1", exit: 1},
-		"a failure after the change":    {apply: starts + logsError + "sleep 0.1\n" + saysEnd + "echo Error: other >&2; exit 1", exit: 1},
+		"a failure after the change":    {apply: starts + logsError + "sleep 0.1\n" + saysEnd + `printf "\nError: other" >&2; exit 1`, exit: 1},
 		"a value like a backend's text": {apply: "echo '    Failed to save state'; exit 1", exit: 1},
 		"cut off with exit 0":           {apply: starts, exit: 1, left: journal.Started},
 		"a success without the log":     {apply: saysStart + saysEnd + saysTotal, warns: true},
@@ -99,6 +101,41 @@ func TestWhatAnApplyWithoutJSONLeaves(t *testing.T) {
 				t.Errorf("the journal has %q\n%s", left, r.stderr)
 			}
 		})
+	}
+}
+
+// An error that passed for the runtime's last words would erase the journal of a state that was never saved.
+func TestOnlyTheRuntimesOwnErrorEndsAnApply(t *testing.T) {
+	const creates = logsStart + saysStart + saysEnd
+	const nested = `printf '\nError: local-exec provisioner error\n\n  with a_b.c,\n\nOutput: one\nError: Failed to save state\n' >&2; `
+	for name, c := range map[string]struct {
+		apply      string
+		exit, code int
+	}{
+		"of the CLI configuration":      {saysNoCache + creates + "exit 1", 1, result.ExitPerson},
+		"of a shim, after a kill":       {creates + "echo 'Error: terraform has failed' >&2; exit 1", 1, result.ExitPerson},
+		"of a shim's earlier command":   {`printf '\nError: Resource already managed\n' >&2; ` + creates + "exit 137", 137, result.ExitPerson},
+		"of a provisioner's command":    {creates + nested + "exit 1", 1, result.ExitFailed},
+		"its own, with another code":    {creates + saysError + ">&2; exit 2", 2, result.ExitFailed},
+		"its own, without a resource":   {creates + `printf '\nError: Invalid index\n' >&2; exit 1`, 1, result.ExitFailed},
+		"its own, after a harmless one": {saysNoCache + creates + saysError + ">&2; exit 1", 1, result.ExitFailed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newTextRun(t, c.apply)
+			r.command(ownApply, c.exit, c.code)
+			isCutOff := c.code == result.ExitPerson
+			if j, _ := r.storedRecords(); j.Pending() != isCutOff || strings.Contains(r.stderr, "captf-runner:") != isCutOff {
+				t.Errorf("the journal is %+v\n%s", j, r.stderr)
+			}
+		})
+	}
+}
+
+// The runtime has waited for the lock already, even if a shim hides the line that says so.
+func TestCallersApplyWaitsForTheLockOnce(t *testing.T) {
+	r := newTextRun(t, `printf '\nError: Error acquiring the state lock\n' >&2; exit 1`)
+	if calls := r.command(ownApply+" -lock-timeout=3s", 1, result.ExitRetry); len(calls) != 1 {
+		t.Errorf("the commands are %q", calls)
 	}
 }
 
@@ -123,7 +160,7 @@ func TestSlowCallerHoldsNothingUpAndMissesNothing(t *testing.T) {
 }
 
 func TestLargePlanOfACallerStartsTwiceOnlyIfThatIsSafe(t *testing.T) {
-	const announce = `trap 'echo Error: execution halted >&2; exit 1' INT
+	const announce = `trap 'echo >&2; echo Error: execution halted >&2; exit 1' INT
 		[ ! -e begun ] || exit 0; touch begun; seq -f '  # a.b[%g] will be created' 210; for i in $(seq $1); do sleep 0.05; done`
 	pipe, writer, _ := os.Pipe()
 	null, _ := os.Open(os.DevNull)
@@ -132,7 +169,7 @@ func TestLargePlanOfACallerStartsTwiceOnlyIfThatIsSafe(t *testing.T) {
 		apply  string
 		input  *os.File
 		starts int
-	}{{"exec sh announce 600", null, 2}, {"exec sh announce 4", pipe, 1}, {"set 4; . ./announce", null, 1}} {
+	}{{saysNoCache + "exec sh announce 600", null, 2}, {"exec sh announce 4", pipe, 1}, {"set 4; . ./announce", null, 1}} {
 		r := newTextRun(t, c.apply)
 		r.write("src/announce", announce)
 		r.options.Checkpoint, os.Stdin = true, c.input
@@ -157,7 +194,7 @@ func TestPullSkipsTheProvidersUnlessTheCallerNamesItsOwn(t *testing.T) {
 
 func TestErrorOfACommandThatWasToStartAgainIsShown(t *testing.T) {
 	r := newTextRun(t, "exec sh announce")
-	r.write("src/announce", `trap 'echo Error: of its own >&2; exit 1' INT; seq -f '  # a.b[%g] will be created' 210; for i in $(seq 600); do sleep 0.05; done`)
+	r.write("src/announce", `trap 'echo >&2; echo Error: of its own >&2; exit 1' INT; seq -f '  # a.b[%g] will be created' 210; for i in $(seq 600); do sleep 0.05; done`)
 	r.options.Checkpoint = true
 	if r.command(ownApply, 1, result.ExitFailed); !strings.Contains(r.stderr, "of its own") {
 		t.Errorf("standard error has %q", r.stderr)

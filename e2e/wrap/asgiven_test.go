@@ -82,13 +82,17 @@ func TestLargePlanStartsTwiceOnlyIfThatIsSafe(t *testing.T) {
 	for name, c := range map[string]struct {
 		shim, input string
 		restarts    bool
-	}{"exec": {`exec $real "$@"`, "", true}, "a pipe": {`exec $real "$@"`, "true |", false}, "no exec": {`$real "$@"; exit`, "", false}} {
+	}{
+		"exec": {`exec $real "$@"`, "", true}, "a pipe": {`exec $real "$@"`, "true |", false}, "no exec": {`$real "$@"; exit`, "", false},
+		"a harmless error": {`TF_PLUGIN_CACHE_DIR=/dev/null/missing exec $real "$@"`, "", true},
+	} {
 		t.Run(name, func(t *testing.T) {
 			harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
 				s := newSite(t, runtime, scriptRepo("s3", large))
 				s.useShim(c.shim)
 				p := s.run(0, opening("s3")+c.input+"$TF apply -auto-approve")
-				if strings.Contains(p.stderr.String(), "starting it again") != c.restarts || len(s.calls()) != 400 || strings.Contains(p.String(), "Error") {
+				hasOtherError := strings.Count(p.String(), "Error") != strings.Count(p.String(), "Error: The specified plugin cache")
+				if strings.Contains(p.stderr.String(), "starting it again") != c.restarts || len(s.calls()) != 400 || hasOtherError {
 					t.Errorf("%d calls, and the log:\n%s", len(s.calls()), &p.stderr)
 				}
 				s.wantNothingLeft()

@@ -1,10 +1,10 @@
 package runtime
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/captf/captf-runner/internal/proc"
 )
@@ -46,8 +46,7 @@ func hasOpen(pid int, file string) bool {
 }
 
 func newHolder(pid int) Holder {
-	name, _ := os.ReadFile(procFile(pid, "comm"))
-	return Holder{PID: pid, Name: string(bytes.TrimSpace(name)), parent: statOf(pid).parent, plugin: proc.IsPlugin(pid)}
+	return Holder{PID: pid, Name: strings.TrimSpace(proc.Read(pid, "comm")), parent: statOf(pid).parent, plugin: proc.IsPlugin(pid)}
 }
 
 // EndPlugins kills those holders of a file that are providers without a runtime, and returns them.

@@ -3,6 +3,7 @@ package runtime
 import (
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -25,7 +26,10 @@ type textReader interface {
 //
 // Errors are read from both streams, because a script around the runtime may merge them. They are held back until the
 // end, because standard error may be ahead, and a change that follows the last error would look as if it were cut off.
-func (r *reader) readText(sink textReader, stdout, stderr *stream) (end func()) {
+//
+// An error then counts as proof that the runtime has come to its end, and has saved its state. So it must be the
+// runtime's own, and not one after which the runtime has gone on.
+func (r *reader) readText(sink textReader, stdout, stderr *stream) (end func(Exit)) {
 	var held [2][]Event
 	for i, s := range []*stream{stdout, stderr} {
 		s.readable = &readable{event: func(e Event) {
@@ -33,19 +37,32 @@ func (r *reader) readText(sink textReader, stdout, stderr *stream) (end func()) 
 				held[i] = append(held[i], e)
 			}
 		}}
+		mayBegin := false // a runtime begins each error with an empty line, or with the top of a frame
 		s.lines.each = func(raw []byte) {
 			line := []byte(result.Plain(string(raw)))
 			if s.dump.inside { // a printed state has to keep every byte
 				line = raw
 			}
-			isTaken := s == stdout && sink.Take(string(line)) || s.dump.take(line) || s.readable.take(string(unframed(line)))
+			text := string(unframed(line))
+			switch {
+			case strings.HasPrefix(text, "Error: ") && !mayBegin: // a script's own line, or one that a provisioner's error quotes
+				text = " " + text
+			case strings.HasPrefix(text, "As a result of the above problems"): // those of the CLI configuration
+				s.readable.enter(inProgress)
+				held[i] = nil
+			}
+			mayBegin = len(line) == 0 || string(line) == "╷"
+			isTaken := s == stdout && sink.Take(string(line)) || s.dump.take(line) || s.readable.take(text)
 			if !isTaken && s == stderr { // standard output has the diff, whose values must not pass for a failure's words
 				r.text(line)
 			}
 		}
 	}
-	return func() {
-		errors := append(held[0], held[1]...)
+	return func(exit Exit) {
+		// After a crash or a kill, an error that names no resource may be from an earlier command of a script.
+		errors := slices.DeleteFunc(append(held[0], held[1]...), func(e Event) bool {
+			return exit.Code > 1 && r.begun() > 0 && e.Diagnostic.Address == ""
+		})
 		sink.End(slices.ContainsFunc(errors, func(e Event) bool { return !beforeEnd[e.Diagnostic.Summary] }))
 		for _, e := range errors {
 			r.event(e)
