@@ -2,6 +2,7 @@ package runner
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,6 +31,9 @@ func TestRestartedContainerReleasesItsLockOnlyWithProof(t *testing.T) {
 		r.lease(lockLease, "id", map[string]string{lock.InfoAnnotation: fmt.Sprintf(`{"ID": "id", "Who": "root@me", "Created": %q}`, tt.created)})
 		if calls := r.command("plan", 0, 0); has(calls, "force-unlock") != tt.want {
 			t.Errorf("%s: the commands are %q", name, calls)
+		}
+		if isInDoubt := !tt.want && tt.recorded == "me"; strings.Contains(r.stderr, "restartPolicy") != isInDoubt {
+			t.Errorf("%s: the plan says %q", name, r.stderr)
 		}
 	}
 }

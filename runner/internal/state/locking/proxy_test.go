@@ -56,8 +56,9 @@ func TestCommandTakesOverTheLeaseOfItsOwnPod(t *testing.T) {
 	for host, isReleased := range map[string]bool{"old": true, "me": false} {
 		earlier := lock.Info{ID: "lease", Operation: naming.OperationProxy, Who: "captf-runner@me", Info: "old"}
 		lease, state := &plainLock{holder: &earlier}, &plainLock{holder: &lock.Info{ID: "real", Who: "root@" + host}}
+		var log strings.Builder
 		p := NewProxy(lease, "", New(state, newSteps(), ""))
-		p.OfLease.host = "me"
+		p.OfLease.host, p.behind.steps.Console.Logger = "me", slog.New(slog.NewTextHandler(&log, nil))
 		NewTurn(&onlyLease{}, Pod{Name: "me", Shared: true}, p.OfLease).handDown(lock.Finding{Verdict: lock.Stale, Lock: lock.Lock{Holder: earlier.ID, Info: earlier}})
 		if err := p.Enter(t.Context()); err != nil {
 			t.Fatal(err)
@@ -65,7 +66,9 @@ func TestCommandTakesOverTheLeaseOfItsOwnPod(t *testing.T) {
 		if err := p.ForceUnlock(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		p.Leave(t.Context())
+		if p.Leave(t.Context()); strings.Contains(log.String(), "restartPolicy") == isReleased {
+			t.Errorf("after a lock of %s, the log is %q", host, &log)
+		}
 		// As long as the lock is held, the next pod needs the Lease to know whose it is.
 		if (state.holder == nil) != isReleased || (lease.holder == nil) != isReleased {
 			t.Errorf("after a lock of %s, the state has the holder %v, and the Lease %v", host, state.holder, lease.holder)
