@@ -6,6 +6,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/captf/captf-runner/internal/text/shell"
 )
 
 // shim returns the lines that put a script with this text in front of the stub, but behind the links.
@@ -79,4 +81,10 @@ func TestOnlyThePodsStopIsPatientWithAShim(t *testing.T) {
 	w.awaits("working")
 	_ = w.Process.Signal(syscall.SIGTERM)
 	w.ends(3, "the pod's grace period")
+}
+
+// Without wrap, timeout would signal the runtime itself, since that would be in its process group.
+func TestSignalToALinkReachesTheRuntimeBehindAShim(t *testing.T) {
+	const runtime = `trap 'echo a signal; exit' TERM; sleep 0.1; kill $0; for i in $(seq 200); do sleep 0.05; done`
+	startWrap(t, true, shim(`sh -c "$RUNTIME" $PPID | cat`)+"export RUNTIME="+shell.Quote(runtime)+"; tofu plan; echo ended").ends(0, "a signal\n", "ended")
 }

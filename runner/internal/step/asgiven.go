@@ -78,14 +78,28 @@ func (c *Caller) RunAsGiven(stop *runtime.Stop, more ...string) (int, error) {
 	if err != nil {
 		return 1, err
 	}
-	group := -cmd.Process.Pid
-	proc.SignalAtEnd(uintptr(lifeline[0]), group, syscall.SIGKILL)
+	proc.SignalAtEnd(uintptr(lifeline[0]), -cmd.Process.Pid, syscall.SIGKILL)
 	defer proc.SignalAtEnd(uintptr(lifeline[0]), 0, 0) // spare what the command leaves in the background
 	defer stop.AfterFunc(func() { _ = cmd.Process.Signal(syscall.SIGTERM) })()
 	_ = cmd.Wait() // the exit code has all that matters
-	// The signal may have ended only a script around the runtime.
-	for stop.Cause() != nil && !cmd.ProcessState.Exited() && syscall.Kill(group, 0) == nil {
-		time.Sleep(20 * time.Millisecond)
+	if stop.Cause() != nil && !cmd.ProcessState.Exited() {
+		awaitRuntime(cmd.Process.Pid, stop)
 	}
 	return cmd.ProcessState.ExitCode(), nil
+}
+
+// awaitRuntime waits for a process group, since the signal of a stop may have ended only a script around the runtime.
+//
+// If the stop has a limit, as when it is from timeout, no kubelet ends that wait, so the runtime needs the signal too. It
+// is known by its handler: a provider must not get the signal, and a filter such as tee would die of it.
+func awaitRuntime(group int, stop *runtime.Stop) {
+	_, others := proc.Group(group)
+	for _, pid := range others {
+		if !stop.Patient && proc.Catches(pid, syscall.SIGTERM) {
+			_ = syscall.Kill(pid, syscall.SIGTERM)
+		}
+	}
+	for syscall.Kill(-group, 0) == nil {
+		time.Sleep(20 * time.Millisecond)
+	}
 }
