@@ -11,6 +11,9 @@ import (
 func TestApplyInAnotherPodKnowsItsPlan(t *testing.T) {
 	r := newScriptRun(t)
 	r.command("plan -out=saved -var a=1 -destroy", 0, 0)
+	if _, record := r.storedRecords(); record.Location != "" {
+		t.Error("after a switch to run, the note of a plan would make captf take the state for a wrapped one")
+	}
 	r.options.Workdir = t.TempDir() // another pod
 	r.write("src/apply.sh", "exit 1")
 	if r.command("apply saved", 1, result.ExitFailed); !strings.Contains(r.stderr, ": destroy: exit 1") {

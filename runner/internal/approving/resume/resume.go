@@ -38,7 +38,7 @@ type Tracker struct {
 	Steps   *step.Runner
 
 	backend.ApprovalStores
-	// Location is stored as [approval.Ledger.Location] with each change.
+	// Location is stored as [approval.Ledger.Location] with each change, as long as an update or an action is on record.
 	Location string
 	// Once is true if a hash may approve only one apply, even after that has succeeded. The run then refuses to apply
 	// if it cannot record the approval.

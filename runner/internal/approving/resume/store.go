@@ -69,7 +69,10 @@ func (t *Tracker) update(ctx context.Context, change func(*approval.Ledger) erro
 		if err := change(&next); err != nil {
 			return err
 		}
-		next.Location = t.Location
+		// The note of a plan may outlive a switch from wrap to run, and must not make the state look like a wrapped one.
+		if next.Location = t.Location; len(next.CutOff)+len(next.Actions) == 0 {
+			next.Location = ""
+		}
 		data := next.Stored()
 		if data == nil && t.version == "" {
 			return nil
