@@ -109,6 +109,12 @@ func TestApplyWarnsOfCheckpointsWithoutEffect(t *testing.T) {
 	}
 }
 
+func TestCheckpointsThatNobodyAskedForGiveNoWarning(t *testing.T) {
+	a := newApply(t, "random", "Terraform v1.9.0")
+	_, _ = a.RunCheckpointed(t.Context(), CheckpointsSparing, a.command, func(context.Context, step.Command) (step.Outcome, error) { return step.Outcome{}, nil })
+	a.wantLog(t, "there are no checkpoints")
+}
+
 func TestFailedBackendIsBlamedOnCheckpoints(t *testing.T) {
 	for _, tt := range []struct {
 		backend string
