@@ -46,7 +46,7 @@ from it. The updates and actions that were interrupted follow. This command neve
 			records, stop, b, err := a.recordsOf(c.Context(), file, which, args)
 			if err == nil && (len(edits.imports)+len(edits.dismiss) > 0 || edits.dismissUnknown) {
 				if err = edits.record(c.Context(), records); err == nil {
-					a.note("Your answer is recorded.")
+					a.note("Your answer is recorded, for the next apply or destroy.")
 				}
 			}
 			if err != nil {
