@@ -61,7 +61,7 @@ from it. The updates and actions that were interrupted follow. This command neve
 				fmt.Fprintln(a.streams.ErrOut, "warning: no updates or actions are listed:", err)
 			}
 			views := viewJournal(j)
-			location := cmp.Or(j.Location, ledger.Location, b.elsewhere())
+			location := cmp.Or(j.Location, ledger.Location)
 			isWrapped := location != "" && file == ""
 			if isWrapped {
 				a.note("State: " + location + ". Once no question is open, run its Job again. If that applies a plan from another Job, run that one first.")
@@ -78,7 +78,7 @@ from it. The updates and actions that were interrupted follow. This command neve
 				}
 			}
 			for i, v := range views {
-				if isWrapped {
+				if isWrapped || b.elsewhere() != "" { // an older runner stores no location
 					views[i].Next = wrappedWords.Replace(v.Next)
 				}
 			}

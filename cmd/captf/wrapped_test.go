@@ -114,7 +114,7 @@ func TestRecoverShowsTheQuestionOfAWrappedState(t *testing.T) {
 	s.says("state recover --suffix s", 0, needsMore, "State: key app", "the reason", "maybe $(id)", "--suffix s -n "+s.namespace+" --import 'vm.a=$(id)'")
 	s.says("state recover --suffix s --import vm.a=$(id)", 0, needsMore+"|the reason", "State: key app", "tries to import it")
 	s.killedCreate(onS3, "", nil) // by an older runner
-	s.says("state recover --suffix "+onS3, 0, needsMore, "in the s3 backend", "--import or --dismiss it")
+	s.says("state recover --suffix "+onS3, 0, needsMore, "--import or --dismiss it")
 
 	release := cause.Release{Name: "shop", Namespace: "web", Pending: 2, Deployed: 1}
 	s.killedUpdate("helm", "", askedAbout(cause.Object{Kind: cause.HelmPending, Address: "helm_release.a", Release: release}))
