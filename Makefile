@@ -51,8 +51,8 @@ matrix-tools:
 	scripts/tools/conda.sh tofu terraform k8s providers aws clouds openstack terragrunt $(if $(filter-out 0,$(FULL)),oci services backends conftest)
 	scripts/tools/build.sh probe image
 
-matrix: matrix-tools ## the tests on every supported runtime version, with real providers (needs micromamba)
-	scripts/test.sh matrix
+matrix: matrix-tools $(if $(RUNTIMES),tools) ## the tests on every pinned runtime version, or on RUNTIMES="PATH...", with real providers (needs micromamba)
+	$(if $(RUNTIMES),scripts/runtimes.sh "$(RUNTIMES)",scripts/test.sh matrix)
 
 privileged: tools ## the tests that mount disks, change owners or run as PID 1 (as root; needs micromamba)
 	scripts/tools/conda.sh providers terragrunt $(if $(filter-out 0,$(FULL)),aws clouds services backends)
@@ -84,9 +84,10 @@ rates: tools ## interrupt applies at random moments, and count those that finish
 	. scripts/env.sh && go test -tags matrix,torture -count=1 -v -timeout 3h -run TestTortureRates ./e2e/cloud
 	. scripts/env.sh && go test -short -tags privileged,torture -count=1 -v -parallel 2 -timeout 3h -run TestRates ./e2e/wrap
 
-recordings: tools ## record the plans that the unit tests of package operation replay
+recordings: tools ## record the plans that unit tests replay; with RUNTIMES, those that need the newest runtimes
 	scripts/tools/conda.sh providers aws clouds
-	. scripts/env.sh && go test -tags matrix,torture -count=1 ./runner/internal/recovery/replay
+	. scripts/env.sh && $(if $(RUNTIMES),scripts/runtimes.sh "$(RUNTIMES)") \
+		go test -tags matrix,torture -count=1 $(if $(RUNTIMES),-run Newest,-skip Newest) ./runner/internal/recovery/replay
 
 lint: ## gofmt, go vet, staticcheck, shellcheck, actionlint, the reference of the commands, and the API against the releases
 	scripts/lint.sh

@@ -10,6 +10,7 @@
 #   EXCEPT   packages of a tagged tier to leave out, such as "./e2e/cloud ./e2e/lock"
 #   FULL=1   run the tests without -short, and also those in full-only.txt
 #   JOBS     how many packages of a tagged tier run at once (default: 2); most start an API server
+#   ONLY     a file with lines FILE:NAME; a tagged tier runs only those tests
 #   RACE=1   use the race detector, which needs a C compiler (default: only with FULL=1)
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -62,6 +63,7 @@ fi
 scripts/full-only.sh
 export tests=$tmp/tests
 comm -13 <(test_files "" "${packages[@]}") <(test_files "$tier" "${packages[@]}") | test_names >"$tests" || true
+[ -z "${ONLY:-}" ] || { grep -Fxf "$ONLY" "$tests" >"$tmp/only" && mv "$tmp/only" "$tests"; }
 
 # Its tests hold runs to a time limit, which a busy machine could break. So it runs last, and alone.
 alone=$PWD/e2e/signal

@@ -21,6 +21,27 @@ jobs:
           key: tools-full-${{ hashFiles('scripts/tools/**') }}
       - run: make full
 
+  newest:
+    runs-on: ubuntu-24.04
+    container: {image: "golang:1.26-bookworm", options: --privileged --init} # e2e/wrap needs root
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v6
+        with: {persist-credentials: false, fetch-depth: 0}
+      - run: git config --system safe.directory "$GITHUB_WORKSPACE"
+      - run: apt-get update && apt-get install -y unzip # for the next two steps
+      - uses: hashicorp/setup-terraform@v3
+        with: {terraform_version: latest, terraform_wrapper: false}
+      - uses: opentofu/setup-opentofu@v1
+        with: {tofu_version: latest, tofu_wrapper: false}
+      - uses: mamba-org/setup-micromamba@v3
+        with: {init-shell: none}
+      - uses: actions/cache@v5
+        with:
+          path: ~/.cache/captf-runner/tools
+          key: tools-newest-${{ hashFiles('scripts/tools/**') }}
+      - run: make matrix RUNTIMES="terraform tofu"
+
   rates:
     runs-on: ubuntu-24.04
     timeout-minutes: 120

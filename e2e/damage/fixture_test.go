@@ -30,22 +30,21 @@ import (
 
 func TestMain(m *testing.M) { harness.Main(m) }
 
+// The names without a version stand for the newest pinned runtimes, or for those of `make matrix RUNTIMES=...`. The
+// other two store a state in ways of their own.
 const (
-	terraform    = "terraform-1.15.5"
+	terraform    = "terraform"
 	terraform110 = "terraform-1.10.3"
 	terraform15  = "terraform-1.5.7"
-	tofu         = "tofu-1.11.5"
+	tofu         = "tofu"
 )
 
 func release(t *testing.T, name string) tools.Runtime {
 	t.Helper()
-	for _, r := range tools.Releases(t) {
-		if r.String() == name {
-			return r.Runtime
-		}
+	if name == terraform || name == tofu {
+		return tools.Runtime{Name: name, Path: tools.Quick(t, tools.Bin(t, name))}
 	}
-	t.Fatalf("%s is not installed: run make matrix", name)
-	return tools.Runtime{}
+	return tools.Runtime{Name: terraform, Path: tools.Quick(t, filepath.Join(tools.Root(t), ".tools/runtimes", name, terraform))}
 }
 
 // How many random bytes make a state of one Secret, and of three.

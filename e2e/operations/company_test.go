@@ -109,7 +109,9 @@ func TestAdviceOfInitFitsTheCause(t *testing.T) {
 		f.Env = untrusting
 		wantAdvice(t, f.Must(t, result.ExitFailed, "apply", "--providers", ""), "SSL_CERT_FILE")
 
-		f.Write(t, "main.tf", `terraform { required_version = ">= 99.0" }`)
+		// From 1.13 on, OpenTofu takes that setting in a .tf file for Terraform's, and ignores it.
+		f.Write(t, "main.tf", "")
+		f.Write(t, map[string]string{"terraform": "versions.tf", "tofu": "versions.tofu"}[runtime.Name], `terraform { required_version = ">= 99.0" }`)
 		wantAdvice(t, f.Must(t, result.ExitFailed, "apply"), "does not meet required_version")
 	})
 }

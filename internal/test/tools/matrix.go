@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-version"
+
+	"github.com/captf/captf-runner/internal/text/semver"
 )
 
 // Release is one released version of a runtime.
@@ -21,9 +23,9 @@ type Release struct {
 func (r Release) String() string { return r.Name + "-" + r.Version.String() }
 
 // Since reports whether r is a release of the runtime with this name, and its version is at least the one that the
-// parameter first gives.
+// parameter first gives. A pre-release counts as its release.
 func (r Release) Since(name, first string) bool {
-	return r.Name == name && r.Version.GreaterThanOrEqual(version.Must(version.NewVersion(first)))
+	return r.Name == name && semver.Since(r.Version.String(), first)
 }
 
 // Releases returns every runtime that "make matrix" has installed.

@@ -6,6 +6,7 @@
 package tools
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -45,10 +46,11 @@ func Bin(tb testing.TB, name string) string {
 	return built(tb, "bin", name)
 }
 
-// built returns a path under .tools, and fails the test if it does not exist.
+// built returns a path under .tools, and fails the test if it does not exist. scripts/runtimes.sh sets TEST_TOOLS to a
+// copy of that folder with other runtimes.
 func built(tb testing.TB, elem ...string) string {
 	tb.Helper()
-	path := filepath.Join(append([]string{Root(tb), ".tools"}, elem...)...)
+	path := filepath.Join(cmp.Or(os.Getenv("TEST_TOOLS"), Root(tb)+"/.tools"), filepath.Join(elem...))
 	if _, err := os.Stat(path); err != nil {
 		tb.Fatalf("a test tool is missing: %v; run make tools", err)
 	}
