@@ -19,7 +19,7 @@ const (
 	ownApply  = "apply -auto-approve -var a=1"
 	logsStart = "echo 'T [DEBUG] a_b.c: applying the planned Create change' >&9\n"
 	logsError = `echo 'T [ERROR] vertex "a_b.c" error: refused' >&9` + "\n"
-	saysStart = "echo 'a_b.c: Creating...'\n"
+	saysStart = "echo '  # a_b.c will be created'; echo 'Plan: 1 to add'; echo 'a_b.c: Creating...'\n"
 	saysEnd   = "echo 'a_b.c: Creation complete after 0s [id=c]'\n"
 	saysTotal = "echo 'Apply complete! Resources: 1 added'\n"
 	saysError = `printf '\033[31m╷\n│ Error: refused\n│ \n│   with a_b.c,\n╵\033[0m\n'`
@@ -57,7 +57,7 @@ func TestTextCannotServe(t *testing.T) {
 		ownApply + "hidden":    func(r *scriptRun) { r.options.HideVars = []string{"a"} },
 		ownApply + "diff":      func(r *scriptRun) { r.options.KeepDiff = false },
 		ownApply + "action":    func(r *scriptRun) { r.write("src/more.tf", "# action_trigger") },
-		ownApply + "newer":     func(r *scriptRun) { r.write("version", "OpenTofu v1.99.0") },
+		ownApply + "newer":     func(r *scriptRun) { r.write("version", "OpenTofu v2.0.0") },
 	} {
 		r := newTextRun(t, "")
 		r.options.Bin = r.options.Bin[1:] // a script gets no separate plan

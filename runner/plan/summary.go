@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/internal/state/effect"
 )
 
 // The values of [Change.Action]: what a plan does with a resource.
@@ -17,7 +19,7 @@ const (
 	Import  = "import" // an import without any other change
 	Move    = "move"   // a move without any other change
 	// ForgetCreate creates a new object and removes the old one from the state without deleting it.
-	// In OpenTofu this is a replacement with lifecycle { destroy = false }. It counts as one create
+	// This is a replacement with lifecycle { destroy = false }. It counts as one create
 	// and one forget.
 	ForgetCreate = "forget-create"
 )
@@ -72,7 +74,7 @@ func Drift(p *tfjson.Plan) Summary {
 	return Summary{
 		Create: s.Create, Update: s.Update, Replace: s.Replace, Delete: s.Delete,
 		Resources: slices.DeleteFunc(s.Resources, func(c Change) bool {
-			return c.Action == Import || c.Action == Move || c.Action == Forget
+			return !effect.Of(c.Action).Changes()
 		}),
 	}
 }
@@ -80,12 +82,12 @@ func Drift(p *tfjson.Plan) Summary {
 // DriftOf is [Drift] for the changes that a runtime announces while it plans.
 func DriftOf(announced []Change) (s Summary) {
 	for _, c := range announced {
-		switch c.Action {
-		case Create, Update, Replace, Delete:
+		if effect.Of(c.Action).Changes() {
 			s.count(c.Action)
 			s.Resources = append(s.Resources, c)
 		}
 	}
+	s.Forget = 0 // that half of a ForgetCreate is no drift
 	s.sort()
 	return s
 }
@@ -145,19 +147,18 @@ func (s *Summary) count(action string) {
 // actionOf returns what happens to the object, or "" for nothing. It ignores the order and number
 // of the actions, so that a new combination that contains a delete still counts as one.
 func actionOf(rc *tfjson.ResourceChange) string {
-	has := func(a tfjson.Action) bool { return slices.Contains(rc.Change.Actions, a) }
-	switch {
-	case has(tfjson.ActionDelete) && has(tfjson.ActionCreate):
+	switch does := effect.Of(rc.Change.Actions...); {
+	case does.Deletes && does.Creates:
 		return Replace
-	case has(tfjson.ActionDelete):
+	case does.Deletes:
 		return Delete
-	case has(tfjson.ActionForget) && has(tfjson.ActionCreate):
+	case does.Replaces():
 		return ForgetCreate
-	case has(tfjson.ActionForget):
+	case does.Forgets:
 		return Forget
-	case has(tfjson.ActionCreate):
+	case does.Creates:
 		return Create
-	case has(tfjson.ActionUpdate):
+	case does.Updates:
 		return Update
 	case imported(rc):
 		return Import

@@ -2,7 +2,8 @@ package result
 
 import "strings"
 
-// Destroys reports whether an action of a [Change] deletes an object.
+// Destroys reports whether an action of a [Change] deletes an object. It has its own list of those actions, because this
+// package imports nothing of the project; a test of package effect keeps the two in step.
 func Destroys(action string) bool { return action == "delete" || action == "replace" }
 
 // CompareActions orders the actions that delete an object before all others. The lists of planned changes that may have

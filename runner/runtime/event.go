@@ -10,6 +10,7 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -51,7 +52,8 @@ type Hook struct {
 	OnFailure string `json:"-"`
 }
 
-// Change is the content of a planned_change or resource_drift line.
+// Change is the content of a planned_change or resource_drift line. Its Action is "forget-create" for a replacement
+// that OpenTofu announces as "noop", because the old object is not deleted.
 type Change struct {
 	Resource Resource `json:"resource"`
 	Action   string   `json:"action"`
@@ -174,7 +176,9 @@ func parseEvent(line []byte) (e Event, ok bool) {
 	case e.Type == "planned_action_invocation":
 		e.Invocation = plannedInvocation(line)
 	case e.Type == plannedChange && e.Change != nil:
-		e.Triggered = bytes.Contains(line, []byte(`"reason":"replace_triggered_by"`)) // in a string, the quotes would be escaped
+		_, rest, _ := bytes.Cut(line, []byte(`"reason":"`)) // in a string, the quotes would be escaped
+		reason, _, _ := bytes.Cut(rest, []byte(`"`))
+		e.Change.Action, e.Triggered = effect.Announced(e.Change.Action, string(reason)), string(reason) == "replace_triggered_by"
 	}
 	return e, e.Message != "" || e.Type != "" || e.Diagnostic != nil
 }

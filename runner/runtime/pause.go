@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/proc"
+	"github.com/captf/captf-runner/internal/state/effect"
 )
 
 const (
@@ -94,7 +95,7 @@ func (r *reader) writing() bool {
 	if sink, decides := r.sink.(pauseSink); decides && sink.NeedsPause(r.output) {
 		return true
 	}
-	return slices.ContainsFunc(r.output.Changes, func(c Started) bool { return !c.Ended && (c.Action == "create" || c.Action == "update") })
+	return slices.ContainsFunc(r.output.Changes, func(c Started) bool { return !c.Ended && effect.Of(c.Action).Writes() })
 }
 
 func (r *reader) guarding() bool {

@@ -1,6 +1,7 @@
 package hclfile
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -18,9 +19,9 @@ func Split(name string) (base, ext string) {
 	return name, ""
 }
 
-// IsOverride reports whether name is that of a Terraform override file, such as override.tf or x_override.tf.
+// IsOverride reports whether a name or a path is that of a Terraform override file, such as override.tf or x_override.tf.
 func IsOverride(name string) bool {
-	base, _ := Split(name)
+	base, _ := Split(filepath.Base(name))
 	return base == "override" || strings.HasSuffix(base, "_override")
 }
 

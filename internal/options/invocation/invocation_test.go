@@ -33,6 +33,8 @@ func TestWhatIsNotUnderstood(t *testing.T) {
 		"apply -auto-approve -out=plan":           "not defined: -out",
 		"destroy -auto-approve -destroy":          "not defined: -destroy",
 		"plan -generate-config-out=new.tf":        "not defined",
+		"plan -consolidate-errors":                "not defined",
+		"plan -deprecation":                       "needs an argument",
 		"plan -lock=false":                        "-lock=false",
 		"plan -parallelism=0":                     "-parallelism",
 		"plan -lock-timeout=5":                    "-lock-timeout",
@@ -47,6 +49,18 @@ func TestWhatIsNotUnderstood(t *testing.T) {
 		in, err := Parse(strings.Fields("-chdir=app "+line), noEnv)
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") || in.Op == "" || in.Dir != "app" {
 			t.Errorf("%s gives %+v and the error %v, want %q", line, in, err, want)
+		}
+	}
+}
+
+func TestFlagsOfNewerRuntimes(t *testing.T) {
+	for flags, onlyAsGiven := range map[string]bool{
+		"-show-sensitive": false, "-consolidate-warnings=false": false, "-deprecation module:none": false, "-minimal-refresh=false": false,
+		"-json-into events": true, "-suppress-forget-errors": true, "-minimal-refresh": true,
+	} {
+		in, err := Parse(strings.Fields("apply "+flags+" plan"), noEnv)
+		if err != nil || in.SavedPlan != "plan" || in.OnlyAsGiven != onlyAsGiven || in.MinimalRefresh != (flags == "-minimal-refresh") {
+			t.Errorf("%s gives %+v, %v", flags, in, err)
 		}
 	}
 }

@@ -17,7 +17,8 @@ const deletedSuffix = " "
 
 // SetAside moves the objects at these addresses to instance keys that no configuration has, so that their replacements
 // can be imported at the original addresses. Deposing them would not do, since a deposed object still blocks an import.
-// The set deleted has the addresses whose replacement deletes the old object first. [Document.PutBack] undoes the move.
+// The set deleted has the addresses whose replacement deletes the old object first, or forgets it.
+// [Document.PutBack] undoes the move.
 func (d *Document) SetAside(addresses, deleted map[string]bool) {
 	for _, r := range d.resources {
 		for _, i := range r.instances {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/result"
@@ -79,7 +80,7 @@ func unsavedCreates(u *result.Unsaved) (count int, example string) {
 	}
 	count = u.Count
 	for _, r := range u.Resources {
-		if r.Action == "update" || r.Action == "delete" {
+		if effect.Of(r.Action).StaysTracked() {
 			count--
 		} else if example == "" {
 			example = r.Address

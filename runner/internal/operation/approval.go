@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
@@ -82,7 +83,7 @@ func (a Approval) blocked(s plan.Summary) *failure.Error {
 func blockedLosses(s plan.Summary) (f *failure.Error, names []string) {
 	f = &failure.Error{Kind: result.KindBlocked, Step: "plan"}
 	for _, c := range s.Resources {
-		if c.Action == plan.Delete || c.Action == plan.Replace {
+		if effect.Of(c.Action).Deletes {
 			f.Resources = append(f.Resources, result.ErrorResource{Address: c.Address, Summary: c.Action})
 			names = append(names, c.Address+" ("+c.Action+")")
 		}

@@ -10,10 +10,10 @@ import (
 )
 
 // Package runner tests how the facts are gathered.
-func TestTextServesOnlyATestedRuntime(t *testing.T) {
+func TestTextServesEachVersion1(t *testing.T) {
 	for facts, want := range map[TextFacts]bool{
-		{release: "1.5.7"}: true, {release: "1.15.9"}: true, {tofu: true, release: "1.12.6"}: true,
-		{release: "1.16.0-rc1"}: false, {tofu: true, release: "1.13.0"}: false, {release: "2.0.0"}: false, {release: "1.x"}: false, {}: false,
+		{release: "1.5.7"}: true, {release: "1.15.9"}: true, {release: "1.99.0-rc1"}: true,
+		{release: "2.0.0-alpha1"}: false, {release: "2.0.0"}: false, {release: "1.x"}: false, {}: false,
 	} {
 		if facts.textServes() != want {
 			t.Errorf("%+v: want %t", facts, want)

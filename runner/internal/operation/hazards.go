@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/recovery/graph"
@@ -72,7 +73,7 @@ func (o *Operation) mayProvision() bool {
 	}
 	var resources []string
 	for _, c := range o.approved.Resources {
-		if c.Action == plan.Create || c.Action == plan.Replace || (c.Action == plan.Delete && atDelete) {
+		if does := effect.Of(c.Action); does.Creates || (does.Deletes && atDelete) {
 			resources = append(resources, address.WithoutKeys(c.Address))
 		}
 	}

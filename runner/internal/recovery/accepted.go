@@ -71,7 +71,7 @@ func (a *attempt) describe(change object.Change, status provider.Status) provenO
 		// would take the new object as finished, and delete the old, working object.
 		made.tainted = defect != "" || a.endangersPredecessor(change, status)
 		// change.After has the arguments that will enter the state.
-		made.undeletable = undeletable(a.kind(), defect, change.After)
+		made.undeletable = a.undeletable(defect, change.After)
 	}
 	if a.cutOff() {
 		made.cutOffAt = a.earliest()

@@ -48,7 +48,7 @@ func (a *attempt) whyReplaced(imported object.Change, status provider.Status, fo
 		return ""
 	}
 	why := a.defect(imported, status)
-	isReplaced := imported.Actions.Replace() && !imported.IsSpared()
+	isReplaced := imported.Replaces() && !imported.IsSpared()
 	if why == "" && (isReplaced || slices.Contains(forced, a.address)) {
 		why = "of replace_triggered_by or --replace"
 	}

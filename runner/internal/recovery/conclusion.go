@@ -59,6 +59,8 @@ func (w *worklist) lastOutcome(a *attempt, accepted *receipt) outcome {
 func (w *worklist) whyNotImported(a *attempt, accepted *receipt) string {
 	setting := w.lostSetting(a)
 	switch {
+	case w.unfinished && a.open() && w.importsOneByOne:
+		return "this Terraform imports only one instance of a resource in each plan, which 1.16.1 mends: upgrade, or run again"
 	case w.unfinished && a.open():
 		return "this run has not reached it: run again"
 	case setting != nil && setting.entry.StateOnly():

@@ -32,6 +32,7 @@ type finding struct {
 
 	unseen         bool // the object may exist although its create was not seen to begin
 	occupied       bool // the state has an older object at the address, which an import has to displace
+	neverDestroyed bool // an apply forgets a tainted object here, and leaves it as an orphan
 	hasPredecessor bool // the state has an old object that an apply deletes once this one is complete
 }
 

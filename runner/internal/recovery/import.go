@@ -31,7 +31,10 @@ func (r *Recovery) importOffers(ctx context.Context, finder *search.Search, stat
 	if len(occupied) > 0 {
 		err = r.edit(ctx, func(doc *tfstate.Document) {
 			doc.Remove(addresses(offers, func(a *attempt) bool { return a.entry.DeletesFirst && a.trust == trusted }))
-			doc.SetAside(occupied, addresses(offers, (*attempt).mayHoldLiveObject))
+			// With destroy = false the old object is forgotten. Terraform would delete it if it were deposed.
+			doc.SetAside(occupied, addresses(offers, func(a *attempt) bool {
+				return a.mayHoldLiveObject() || a.occupied && r.Root.NeverDestroys(a.address)
+			}))
 		})
 		if err == nil {
 			state, err = r.Pull(ctx) // a push picks its own serial

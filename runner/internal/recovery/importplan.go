@@ -35,12 +35,21 @@ func (p importPlan) missing(at string) bool {
 	return p.notFound[at] || slices.ContainsFunc(p.errors, func(d runtime.Diagnostic) bool { return saysNonExistent(d, at) })
 }
 
+// ignores reports whether the runtime has passed over an offer without a word, and has tried another one for the same
+// resource. Terraform 1.16.0 obeys only the first import block of a resource.
+func (p importPlan) ignores(a *attempt, offers []*attempt) bool {
+	isPassedOver := func(a *attempt) bool { return p.changes[a.address].Actions.Create() }
+	return isPassedOver(a) && slices.ContainsFunc(offers, func(other *attempt) bool {
+		return !isPassedOver(other) && address.WithoutKeys(other.address) == address.WithoutKeys(a.address)
+	})
+}
+
 // lacks reports whether the plan shows that the root module has no instance at this address, as with count = 0. A plan
 // with errors may leave out any resource, so there only an error about the address counts.
 func (p importPlan) lacks(at string) bool {
 	if len(p.errors) == 0 {
 		change, planned := p.changes[at]
-		return p.changes != nil && (!planned || change.Actions.Delete())
+		return p.changes != nil && (!planned || change.Actions.Delete() || change.Actions.Forget())
 	}
 	return slices.ContainsFunc(p.errors, func(d runtime.Diagnostic) bool {
 		isAboutTarget := d.Summary == "Configuration for import target does not exist" || d.Summary == "Cannot import to non-existent resource address"

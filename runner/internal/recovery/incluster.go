@@ -23,7 +23,7 @@ func (a *attempt) whyUnprovenInNamespace(imported object.Change) string {
 	switch argument := a.planned.Unconfirmed(imported); {
 	case a.metadata.ByOthers:
 		return madeByOthers
-	case argument == "id" && imported.Actions.Replace():
+	case argument == "id" && imported.Replaces():
 		return "the plan of a replacement cannot confirm its values"
 	case argument != "":
 		return "nothing shows that it has the planned " + argument

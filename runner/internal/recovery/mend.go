@@ -91,7 +91,7 @@ func (r *Recovery) mend(offers []*attempt, p importPlan) {
 			from := a.origin
 			from.Proven, from.GeneratesSecrets, from.IsMentioned = r.worklist.hadPlannedValues(a, change), generatesSecrets, r.mentions
 			from.IsInstalled = a.kind() == provider.HelmType && helm.IsInstalled(r.Dir.Root, from.Create, change.Before)
-			from.SkipsRefresh = r.Steps.Args.SkipRefresh
+			from.SkipsRefresh = r.Steps.SkipsRefresh()
 			change.Mend(from)
 			p.changes[a.address] = change
 		}

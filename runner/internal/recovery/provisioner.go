@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -35,7 +34,7 @@ func (u *unprovisioned) judge(stored object.Attributes, isUntouched, isTainted b
 	if !isUntouched && !isTainted {
 		return askIfFinished(u.address)
 	}
-	made := provenObject{found: true, tainted: true, undeletable: undeletable(address.Type(u.address), provisionersOpen, stored)}
+	made := provenObject{found: true, tainted: true, undeletable: u.undeletable(provisionersOpen, stored)}
 	if made.undeletable != "" {
 		return askAboutUndeletable(u.address, made)
 	}

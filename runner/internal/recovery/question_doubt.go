@@ -39,7 +39,7 @@ func (r *Recovery) harmOfAccepting(f finding) string {
 	if a != nil && a.shown.ReplacedFor() != "" {
 		return "a run refuses its --import until the root has its " + a.shown.ReplacedFor()
 	}
-	if data := provider.BootData(address.Type(f.address)); data != "" && (a == nil || a.shown.Actions.Replace()) {
+	if data := provider.BootData(address.Type(f.address)); data != "" && (a == nil || a.shown.Replaces()) {
 		if sought := r.worklist.attemptOf(f); sought == nil || !sought.searched() || sought.planned.MaySet(data) {
 			return acceptingReplaces
 		}
@@ -48,7 +48,7 @@ func (r *Recovery) harmOfAccepting(f finding) string {
 		return ""
 	}
 	c := a.shown
-	isForced := (c.Actions.Replace() && !c.IsSpared()) || slices.Contains(r.Steps.Args.Replace, a.address)
+	isForced := (c.Replaces() && !c.IsSpared()) || slices.Contains(r.Steps.Args.Replace, a.address)
 	switch {
 	case isForced, len(c.Replacing) > 0, c.Provisioned, a.entry.Provisioning:
 		return acceptingReplaces

@@ -29,6 +29,7 @@ type stack struct {
 	listed          attributes // what a list of Kubernetes objects reads; nil if it is refused
 	refreshed       []byte     // the state after each plan's refresh; nil if that is the stored one
 	withoutGraph    bool
+	obeysOnlyFirst  bool // the runtime ignores each import block of a resource but the first
 	plans           int
 	onPlan          func(step.Command)
 	onLookup        func(step.Reading) // may be nil

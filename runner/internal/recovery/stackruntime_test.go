@@ -104,7 +104,13 @@ func (s *stack) plan(args []string, out *runtime.Output) {
 	var changes, resources, uses []string
 	stored, _ := tfstate.Parse(s.state)
 	state, imports, shown := s.state, s.importIDs(), map[string]bool{"": true}
+	obeyed := map[string]bool{}
 	for _, b := range s.blocks {
+		if resource := address.WithoutKeys(b.Address); s.obeysOnlyFirst && obeyed[resource] {
+			delete(imports, b.Address)
+		} else {
+			obeyed[resource] = imports[b.Address] != ""
+		}
 		id, occupied := stored.Current(b.Address)
 		imported := b.cloud[imports[b.Address]]
 		change := fmt.Sprintf(`"actions": ["create"], "after": %s, "after_unknown": {"secret": %t, "metadata.0.uid": %t, %q: %t}`,

@@ -49,6 +49,8 @@ func (s *stoppedCreate) conclude(p importPlan) {
 	case p.hides(s):
 		s.become(question(halfMade, "a stop has left it tainted, and the plan that would show whether it is complete has failed: "+
 			"correct that and run again, or keep the object with exec untaint; after --import or --dismiss an apply replaces it"))
+	case !s.isProven(p) && s.neverDestroyed:
+		s.become(askAboutUndeletable(s.address, provenObject{undeletable: s.undeletable("a stop has left it tainted", nil)}))
 	case !s.isProven(p) || len(change.After)+len(change.Unknown) == 0:
 		s.become(outcome{kind: madeAgain}) // it is an ordinary tainted object, or the root no longer wants it
 	default:
@@ -66,7 +68,7 @@ func (s *stoppedCreate) conclude(p importPlan) {
 
 func (s *stoppedCreate) judgeProven(change object.Change, status provider.Status) outcome {
 	defect := s.defect(change, status)
-	made := provenObject{found: true, tainted: defect != "", undeletable: undeletable(change.Type, defect, change.Before)}
+	made := provenObject{found: true, tainted: defect != "", undeletable: s.undeletable(defect, change.Before)}
 	switch {
 	case made.undeletable != "":
 		return askAboutUndeletable(s.address, made)

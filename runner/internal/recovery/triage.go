@@ -9,8 +9,9 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// triage returns the entries that the state does not account for.
-func triage(j journal.Journal, state tfstate.File) (found []finding) {
+// triage returns the entries that the state does not account for. neverDestroyed has the addresses at which an apply
+// forgets a tainted object. An object that a stop has left tainted is not accounted for there.
+func triage(j journal.Journal, state tfstate.File, neverDestroyed ...string) (found []finding) {
 	claimed := map[string]bool{}
 	named := map[[2]string]int{}
 	newest := map[string]string{}
@@ -31,7 +32,8 @@ func triage(j journal.Journal, state tfstate.File) (found []finding) {
 	for _, run := range runs {
 		for _, e := range run.BegunFirst() {
 			f, needsCare := decode(run, e, state)
-			if !needsCare {
+			f.neverDestroyed = slices.Contains(neverDestroyed, e.Address)
+			if !needsCare && !(f.neverDestroyed && e.Stopped && f.open() && state.Tainted(e.Address)) {
 				continue
 			}
 			// An address has room for only one object, so only its newest create is searched for.

@@ -35,6 +35,8 @@ type worklist struct {
 	lost       map[string][]finding
 	unfinished bool // the recovery has stopped after [maxRounds], although it had more to try
 	listFailed bool // [search.Search.ListFailed]
+
+	importsOneByOne bool // see [importPlan.ignores]
 }
 
 // newWorklist opens an attempt for each finding that has an object to import or to look for. The function inputs
@@ -180,11 +182,12 @@ func (w *worklist) hasWork() bool {
 }
 
 // judge checks the object that a plan has imported for each offer, and updates the attempt. It returns the resources
-// whose planned values cannot be relied on: their offer was refused, or the plan shows a replacement that
+// whose planned values cannot be relied on: their offer was refused or ignored, or the plan shows a replacement that
 // [Recovery.mend] prevents. An offer that depends on such a resource waits for the next plan, because the runtime has
 // either skipped it or planned it with wrong values.
 func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored) (failed map[string]bool) {
 	verdicts := map[*attempt]verdict{}
+	failed = map[string]bool{}
 	var passed []object.Stored
 	w.learn(p, offers)
 	groups := w.groups()
@@ -200,6 +203,8 @@ func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored
 			if verdicts[a].why == "" {
 				passed = append(passed, object.Stored{Address: a.address, Attributes: change.Before})
 			}
+		case p.ignores(a, offers): // it stays offered for the next round
+			failed[address.WithoutKeys(a.address)], w.importsOneByOne = true, true
 		case p.changes != nil || !p.read[a.address] || p.missing(a.address):
 			verdicts[a] = a.unimported(p.missing(a.address))
 		}
@@ -213,7 +218,6 @@ func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored
 	for _, s := range passed {
 		byID[s.Attributes.ID()] = append(byID[s.Attributes.ID()], s)
 	}
-	failed = map[string]bool{}
 	for a, v := range verdicts {
 		o := p.changes[a.address].Before
 		others := slices.DeleteFunc(slices.Clone(byID[o.ID()]), func(s object.Stored) bool { return s.Address == a.address })

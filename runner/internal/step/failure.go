@@ -58,7 +58,7 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 	hint := r.adviceOn(class, o)
 	f := failure.New(result.Reason(class), o.Name, fmt.Errorf("exit %d (%s): %s%s", o.Exit.Code, class, hint, r.causeText(class, out)))
 	f.Tail, f.Resources = r.tail(class, out), append(failedResources(out), r.failedConditions(out)...)
-	messageHasNoWayOut := out.RefusedOwnRefresh() || hasOtherSchema(out) || hasEmptyIdentity(out) || r.providerDied(class, out) || r.droppedVariable(out) != ""
+	messageHasNoWayOut := leftForgotten(out) || out.RefusedOwnRefresh() || hasOtherSchema(out) || hasEmptyIdentity(out) || r.providerDied(class, out) || r.droppedVariable(out) != ""
 	if messageHasNoWayOut {
 		f.Tail = hint + "\n" + f.Tail
 	}
@@ -218,6 +218,11 @@ var adviceByClass = map[runtime.Failure]string{
 
 var staleDigest = lazyregexp.New(`state\s+data\s+in\s+S3\s+does\s+not\s+have\s+the\s+expected\s+content`)
 
+// leftForgotten reports whether the only error of a destroy is that it has forgotten objects, as destroy = false asks.
+func leftForgotten(out *runtime.Output) bool {
+	return len(out.Errors) == 1 && strings.HasPrefix(out.Errors[0].Summary, "Destroy was successful but")
+}
+
 var otherSchema = lazyregexp.New(`(?s)error\s+marshaling\s+prior\s+state:.*(schema\s+version\s+\d+\s+for|unsupported\s+attribute)`)
 
 // hasOtherSchema reports whether the command show has failed on a resource that is stored in an older or newer schema.
@@ -270,6 +275,8 @@ func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 			"once no run is under way, delete the item whose LockID is BUCKET/KEY-md5 from that table, and run again"
 	case r.providerDied(class, o.Output):
 		return "a provider died: unless the log shows a crash, it was probably killed for using too much memory, so raise the limit"
+	case leftForgotten(o.Output):
+		return "the destroy is complete, and OpenTofu fails it on purpose because it has forgotten objects, which still exist: a repeat succeeds"
 	case o.Output.RefusedOwnRefresh():
 		return RefreshBug(o.Output)
 	case hasOtherSchema(o.Output):

@@ -176,3 +176,29 @@ func TestMissedVariableThatWasDroppedIsNamedInTheTail(t *testing.T) {
 		}
 	}
 }
+
+func TestDestroyThatForgetsBlamesNoProvider(t *testing.T) {
+	forgotten, refused := runtime.Diagnostic{Summary: "Destroy was successful but left behind forgotten instances"}, runtime.Diagnostic{Summary: "refused", Address: "a.b"}
+	for want, errors := range map[string][]runtime.Diagnostic{"a repeat succeeds": {forgotten}, "a provider refused": {refused}} {
+		r := &Runner{Stop: runtime.NewStop(0), Runtime: &runtime.Runtime{}}
+		if got := r.adviceOn(runtime.FailureProvider, Outcome{Output: &runtime.Output{Errors: errors}}); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// The text may turn out to be unreadable at the last moment, if the runtime's log cannot be opened.
+func TestOwnApplyDoesNotStartIfItWouldDropAFlag(t *testing.T) {
+	r := &Runner{Caller: &Caller{OnlyAsGiven: true}}
+	if _, err := r.Run(t.Context(), Command{Changes: true}, Observer{}); !errors.Is(err, ErrOnlyAsGiven) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestMinimalRefreshCountsAsNone(t *testing.T) {
+	for r, want := range map[*Runner]bool{{}: false, {Caller: &Caller{}}: false, {Caller: &Caller{SkimsRefresh: true}}: true, {Args: runtime.Args{SkipRefresh: true}}: true} {
+		if r.SkipsRefresh() != want {
+			t.Errorf("%+v: want %t", r, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/plan"
@@ -26,12 +27,12 @@ func (r *Runner) CutOff(e runtime.Event) bool {
 func hasWritesLeft(sofar *runtime.Output) bool {
 	left := 0
 	for _, c := range sofar.Planned {
-		if c.Action == plan.Create || c.Action == plan.Update || c.Action == plan.Replace {
+		if effect.Of(c.Action).Writes() {
 			left++
 		}
 	}
 	for _, c := range sofar.Changes {
-		if c.Action == plan.Create || c.Action == plan.Update {
+		if effect.Of(c.Action).Writes() {
 			left--
 		}
 	}

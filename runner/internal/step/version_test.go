@@ -18,7 +18,7 @@ func TestNewerMinorVersionIsLoggedOnce(t *testing.T) {
 		tofu    bool
 		version string
 		lines   int
-	}{{true, "1.12.9", 0}, {true, "1.13.0-beta1", 1}, {false, "1.13.0", 0}, {false, "1.16.0", 1}, {false, "2.0.0", 1}} {
+	}{{true, "1.12.9", 0}, {true, "1.14.0-beta1", 1}, {false, "1.13.0", 0}, {false, "1.17.9", 0}, {false, "1.18.0", 1}, {false, "2.0.0", 1}} {
 		var log strings.Builder
 		con := console.New(io.Discard, false, slog.NewTextHandler(&log, nil))
 		r := &Runner{Console: con, Report: report.New(result.Result{}, con, runtime.NewStop(time.Minute))}

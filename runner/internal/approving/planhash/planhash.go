@@ -19,6 +19,7 @@ import (
 	tfjson "github.com/hashicorp/terraform-json"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
@@ -175,7 +176,7 @@ func createdOrDeleted(p *tfjson.Plan) (resources []string) {
 		if rc == nil || rc.Change == nil {
 			continue
 		}
-		if slices.Contains(rc.Change.Actions, tfjson.ActionCreate) || slices.Contains(rc.Change.Actions, tfjson.ActionDelete) {
+		if does := effect.Of(rc.Change.Actions...); does.Creates || does.Deletes {
 			resources = append(resources, address.WithoutKeys(rc.Address))
 		}
 	}

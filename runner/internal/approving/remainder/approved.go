@@ -14,6 +14,7 @@ import (
 	tfjson "github.com/hashicorp/terraform-json"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/internal/approving/planhash"
@@ -57,8 +58,8 @@ type change struct {
 	ReadNew pattern `json:"readNew,omitzero"`
 }
 
-func creates(actions tfjson.Actions) bool { return slices.Contains(actions, tfjson.ActionCreate) }
-func deletes(actions tfjson.Actions) bool { return slices.Contains(actions, tfjson.ActionDelete) }
+func creates(actions tfjson.Actions) bool { return effect.Of(actions...).Creates }
+func deletes(actions tfjson.Actions) bool { return effect.Of(actions...).Deletes }
 
 // forced reports whether the change is a replacement that a later plan may not show by itself. Either -replace has
 // asked for it, or replace_triggered_by has, and the trigger's change may be applied by then.

@@ -8,6 +8,7 @@ import (
 	tfjson "github.com/hashicorp/terraform-json"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/approving/planhash"
@@ -40,7 +41,7 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []Dif
 		}
 	}
 	for name, c := range a.Changes {
-		shouldExist := creates(c.Actions) || c.Actions.Update()
+		shouldExist := effect.Of(c.Actions...).Writes()
 		if shouldExist && objects[name] == nil {
 			differences = append(differences, Difference{Text: name + ": " + noLongerPlanned(c.Actions)})
 		}
@@ -67,7 +68,7 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []Dif
 // object since the approval, it returns the approved replacement at the object's address.
 func (a Approved) changeOf(rc *tfjson.ResourceChange) change {
 	c, isListed := a.Changes[objectName(rc)]
-	if !isListed && a.Changes[rc.Address].Actions.Replace() {
+	if !isListed && effect.Of(a.Changes[rc.Address].Actions...).Replaces() {
 		return a.Changes[rc.Address]
 	}
 	return c
@@ -147,7 +148,7 @@ func (c comparison) checkUnchanged() string {
 		lost = true
 	case approved.Update() && c.steps.Update == approval.Waiting:
 		lost = len(c.unapprovedEdits(c.approved.Edits, c.before(), c.after(), nil)) > 0
-	case approved.Replace() && c.steps.Create == approval.Waiting:
+	case effect.Of(approved...).Replaces() && c.steps.Create == approval.Waiting:
 		lost = c.looksOld() || c.hasOldIdentity()
 	}
 	if lost {
@@ -266,7 +267,7 @@ func noLongerPlanned(actions tfjson.Actions) string {
 }
 
 func describe(actions tfjson.Actions) string {
-	if actions.Replace() {
+	if actions.Replace() { // one that forgets the old object is spelt out, since a refusal may be about that difference
 		return "replace"
 	}
 	var words []string

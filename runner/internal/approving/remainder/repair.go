@@ -27,7 +27,7 @@ func (c comparison) checkRepair() string {
 		return "its create has failed, and " + describe(actions) + " of what that has left was not approved"
 	case cutOff && actions.Update() && c.steps.Update != approval.Ended:
 		return c.checkFinish()
-	case cutOff && actions.Replace() && halfMade:
+	case cutOff && actions.Replace() && halfMade: // not one that forgets the half-made object, which would be an orphan
 		return cmp.Or(c.checkHalfMade(), c.checkNew())
 	case hasEnded && hasOtherValues:
 		return c.differsAgain("made")

@@ -4,6 +4,7 @@ import (
 	tfjson "github.com/hashicorp/terraform-json"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/runner/internal/approving/planhash"
 )
 
@@ -129,7 +130,7 @@ func (s source) check(k key, now reading) string {
 // setsValues reports whether the plan creates or updates anything.
 func (a Approved) setsValues() bool {
 	for _, c := range a.Changes {
-		if creates(c.Actions) || c.Actions.Update() {
+		if effect.Of(c.Actions...).Writes() {
 			return true
 		}
 	}

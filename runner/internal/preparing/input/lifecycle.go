@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
 
 	"github.com/captf/captf-runner/internal/files/hclfile"
 	"github.com/captf/captf-runner/internal/state/address"
@@ -19,33 +20,47 @@ var (
 // Triggers returns the resources in the replace_triggered_by of the resource at an address, without instance keys. Call
 // it after init.
 func (r *Root) Triggers(at string) (triggers []string) {
-	var calls []string
-	names, module := strings.Split(address.WithoutKeys(at), "."), ""
-	for ; len(names) > 2; names = names[2:] {
-		calls, module = append(calls, names[1]), module+"module."+names[1]+"."
-	}
-	for _, file := range configFiles(r.moduleDirs()[strings.Join(calls, ".")]) {
-		resources, _ := hclfile.Blocks(file, resourceBlocks) // the runtime reports an error
-		for _, resource := range resources {
-			if slices.Equal(resource.Labels, names) {
-				triggers = append(triggers, triggersIn(module, resource.Body)...)
-			}
+	module, lists := r.lifecycle(at, "replace_triggered_by")
+	for _, list := range lists {
+		items, _ := hcl.ExprList(list)
+		for _, item := range items {
+			triggers = append(triggers, module+resourceIn(item))
 		}
 	}
 	return triggers
 }
 
-func triggersIn(module string, resource hcl.Body) (triggers []string) {
-	content, _, _ := resource.PartialContent(metaBlocks)
-	for _, block := range content.Blocks {
-		if list := hclfile.Argument(block.Body, "replace_triggered_by"); list != nil {
-			items, _ := hcl.ExprList(list)
-			for _, item := range items {
-				triggers = append(triggers, module+resourceIn(item))
+// NeverDestroys reports whether the resource at an address has lifecycle { destroy = false }, so that an apply forgets
+// its object where it would otherwise delete that. An expression that needs variables does not count. Call it after init.
+func (r *Root) NeverDestroys(at string) (isSet bool) {
+	_, settings := r.lifecycle(at, "destroy")
+	for _, setting := range settings {
+		value, _ := setting.Value(nil)
+		isSet = value.RawEquals(cty.False)
+	}
+	return isSet
+}
+
+// lifecycle returns what a resource's lifecycle blocks have for an argument, with those of override files last. It also
+// returns the start of the addresses in the resource's module.
+func (r *Root) lifecycle(at, argument string) (module string, values []hcl.Expression) {
+	var calls []string
+	names := strings.Split(address.WithoutKeys(at), ".")
+	for ; len(names) > 2; names = names[2:] {
+		calls, module = append(calls, names[1]), module+"module."+names[1]+"."
+	}
+	for _, file := range hclfile.OverridesLast(configFiles(r.moduleDirs()[strings.Join(calls, ".")])) {
+		resources, _ := hclfile.Blocks(file, resourceBlocks) // the runtime reports an error
+		for _, resource := range resources {
+			content, _, _ := resource.Body.PartialContent(metaBlocks)
+			for _, block := range content.Blocks {
+				if value := hclfile.Argument(block.Body, argument); value != nil && slices.Equal(resource.Labels, names) {
+					values = append(values, value)
+				}
 			}
 		}
 	}
-	return triggers
+	return module, values
 }
 
 // resourceIn returns the type and the name with which a reference starts.

@@ -92,3 +92,23 @@ func TestFilesDigestHasTheFilesWithALiteralPath(t *testing.T) {
 		}
 	}
 }
+
+func TestNeverDestroys(t *testing.T) {
+	block := func(lifecycle string) string { return "resource \"a\" \"b\" {\nlifecycle { " + lifecycle + " }\n}\n" }
+	for name, tt := range map[string]struct {
+		files map[string]string
+		want  bool
+	}{
+		"false":             {map[string]string{"root/main.tf": block("destroy = false")}, true},
+		"JSON":              {map[string]string{"root/main.tf.json": `{"resource": {"a": {"b": {"lifecycle": {"destroy": false}}}}}`}, true},
+		"an override":       {map[string]string{"root/z.tf": block("destroy = true"), "root/override.tf": block("destroy = false")}, true},
+		"overridden":        {map[string]string{"root/z.tf": block("destroy = false"), "root/override.tf": block("destroy = true")}, false},
+		"a variable":        {map[string]string{"root/main.tf": block("destroy = var.a")}, false},
+		"prevent_destroy":   {map[string]string{"root/main.tf": block("prevent_destroy = false")}, false},
+		"in another module": {map[string]string{"m/main.tf": block("destroy = false")}, false},
+	} {
+		if r, _ := installed(t, tt.files); r.NeverDestroys("a.b[0]") != tt.want {
+			t.Errorf("%s: want %t", name, tt.want)
+		}
+	}
+}

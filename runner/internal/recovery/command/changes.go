@@ -3,6 +3,7 @@ package command
 import "github.com/captf/captf-runner/runner/plan"
 
 // savedActions has the actions of a saved plan by their encoded numbers. It has "" for a no-op, a read and a forget.
+// It lacks 9 and 10, on which the runtimes disagree: each uses one of them for a replacement that forgets the old object.
 var savedActions = map[string]string{"": "", "\x01": plan.Create, "\x02": "", "\x03": plan.Update, "\x05": plan.Delete, "\x06": plan.Replace, "\x07": plan.Replace, "\x08": ""}
 
 // byTriggers is the encoded reason of a replacement by replace_triggered_by.

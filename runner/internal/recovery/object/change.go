@@ -9,6 +9,7 @@ import (
 	tfjson "github.com/hashicorp/terraform-json"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/internal/text/jsonscan"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
@@ -38,6 +39,9 @@ type Change struct {
 	settled       []string                   // the paths at which [Change.Mend] has left nothing to change
 	spared        bool                       // Mend has corrected a value that would have forced a replacement
 }
+
+// Replaces reports whether the plan puts a new object in the place of the one in Before.
+func (c Change) Replaces() bool { return effect.Of(c.Actions...).Replaces() }
 
 // Provider is the configuration of a provider.
 type Provider struct {

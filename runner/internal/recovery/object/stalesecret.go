@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/journal"
@@ -31,7 +32,7 @@ func (s StaleSecret) String() string {
 func StaleSecrets(changes map[string]Change, imported map[string]bool) (all []StaleSecret) {
 	var sources []Change
 	for _, c := range changes {
-		isMadeAgain := journal.Entry{Address: c.Address}.StateOnly() && (c.Actions.Create() || c.Actions.Replace())
+		isMadeAgain := journal.Entry{Address: c.Address}.StateOnly() && effect.Of(c.Actions...).Creates
 		if isMadeAgain && len(c.generatedSecrets()) > 0 {
 			sources = append(sources, c)
 		}

@@ -23,7 +23,7 @@ func (a *apply) logCreate(t *testing.T, id string) {
 
 func TestReceiptsComeFromTheApplyAndNotFromItsProvisioners(t *testing.T) {
 	a := newApply(t, "aws", terraform)
-	a.Backend = backend.Opaque{}
+	a.Backend, a.command.Planned = backend.Opaque{}, []plan.Change{{Address: "aws_vpc.a", Action: plan.Create}}
 	end := a.Record(t.Context(), &a.command)
 	a.send("version", "", "", "")
 	a.logCreate(t, "vpc-ours")

@@ -71,6 +71,11 @@ func startStep(t *testing.T) *watchedStep {
 
 // create reports an event of a create, and waits until the recorder has done all that it does at once.
 func (s *watchedStep) create(kind, at string) {
+	if s.recording != nil { // as the plan of each runtime does
+		s.recording.mu.Lock()
+		s.recording.announced[at] = true
+		s.recording.mu.Unlock()
+	}
 	e := runtime.Event{Type: kind, Hook: &runtime.Hook{Resource: runtime.Resource{Addr: at}, Action: "create"}}
 	for _, see := range s.command.Watch {
 		see(e, &runtime.Output{})

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
-	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -39,7 +39,8 @@ func (r *Recorder) DoubtTriggered(at string) { r.doubted = append(r.doubted, at)
 func (r *Recorder) WarnOfDoubted(planned []runtime.Change) {
 	kept := slices.DeleteFunc(r.doubted, func(at string) bool {
 		return slices.ContainsFunc(planned, func(c runtime.Change) bool {
-			return c.Resource.Addr == at && slices.Contains([]string{plan.Replace, plan.Create, plan.Delete}, c.Action)
+			does := effect.Of(c.Action)
+			return c.Resource.Addr == at && (does.Creates || does.Deletes)
 		})
 	})
 	r.doubted = nil
@@ -76,7 +77,7 @@ func (r *recording) readTriggers(ctx context.Context, c *step.Command) {
 // [Recorder.ExpectTriggered] has been given every replacement that replace_triggered_by causes in the plan.
 func (r *recording) planChange(at, action string) {
 	r.plan(at, action)
-	if isOwed, isTriggered := r.triggered[at]; isTriggered && action == plan.Replace {
+	if isOwed, isTriggered := r.triggered[at]; isTriggered && effect.Of(action).Replaces() {
 		e := r.entry(at)
 		e.Triggered, e.Owed = true, isOwed
 	}

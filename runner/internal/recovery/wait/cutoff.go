@@ -112,7 +112,7 @@ func (w *Waiter) awaitClouds(ctx context.Context, l *lookout) ([]*openStep, erro
 	hasNeverWorked := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0
 	switch {
 	// The user may have turned the refresh off because it fails, so that failure must not stop the run.
-	case hasNeverWorked && w.Steps.Args.SkipRefresh && !w.Resumption.Resumes(w.ExpectPlan):
+	case hasNeverWorked && w.Steps.SkipsRefresh() && !w.Resumption.Resumes(w.ExpectPlan):
 		w.Steps.Console.Warn("the refresh keeps failing, so the run cannot wait for the updates that were interrupted")
 		return nil, nil
 	case hasNeverWorked:

@@ -3,9 +3,9 @@ package wait
 import (
 	"context"
 	"os"
-	"slices"
 	"time"
 
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/graph"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
@@ -115,7 +115,7 @@ func (l *lookout) mayBeFailedRead(out step.Outcome) bool {
 // changedBy returns the addresses whose objects a plan changes.
 func changedBy(planned []runtime.Change) (changed []string) {
 	for _, c := range planned {
-		if slices.Contains([]string{plan.Create, plan.Update, plan.Replace, plan.Delete}, c.Action) {
+		if effect.Of(c.Action).Changes() {
 			changed = append(changed, c.Resource.Addr)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/internal/approving/resume"
 	"github.com/captf/captf-runner/runner/internal/recovery/graph"
@@ -77,7 +78,7 @@ func (s *openStep) statusOfUpdate(log *provider.Log, now time.Time) provider.Sta
 // sending its delete again.
 func (s *openStep) mayBeGoing(log *provider.Log) bool {
 	old := s.change.Deposed
-	if old == nil && (s.change.Actions.Delete() || s.change.Actions.Replace()) {
+	if old == nil && effect.Of(s.change.Actions...).Deletes {
 		old = s.change.Before
 	}
 	isStaying := log.Status(s.kind(), old).Phase == provider.Ready || provider.IsNotBeingDeleted(s.kind(), old)

@@ -205,7 +205,7 @@ func (w *Waiter) awaitRollouts(ctx context.Context, steps []*openStep) error {
 
 // isAwaitedByApply reports whether the planned change makes the provider itself wait.
 func (w *workload) isAwaitedByApply() bool {
-	return w.Actions.Replace() || (w.Actions.Update() && w.wait.InUpdates)
+	return w.Replaces() || (w.Actions.Update() && w.wait.InUpdates)
 }
 
 func (w *Waiter) failedWorkloads() (failed []*workload) {

@@ -5,6 +5,8 @@ import (
 	"strconv"
 
 	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/internal/state/effect"
 )
 
 // Planned returns the resources to which a plan sends write-only arguments.
@@ -18,12 +20,12 @@ func Planned(p *tfjson.Plan) (addresses []string) {
 }
 
 func sends(c *tfjson.Change) bool {
-	creates := c.Actions.Create() || c.Actions.Replace()
-	if !creates && !c.Actions.Update() {
+	does := effect.Of(c.Actions...)
+	if !does.Writes() {
 		return false
 	}
 	before := map[string]any{}
-	if !creates {
+	if !does.Creates {
 		addVersions(before, "", c.Before)
 	}
 	after := map[string]any{}

@@ -22,7 +22,9 @@ var (
 	// Generator matches the declaration of an ephemeral resource that makes a new secret in every run.
 	Generator = lazyregexp.New(`ephemeral"?[\s:{]+"?(\w*random_|tls_private_key)`)
 	generator = lazyregexp.New(`^ephemeral\.(\w*random_|tls_private_key)`)
-	version   = lazyregexp.New(`_wo_(version|revision)$`)
+	// version matches the attributes that change when a write-only argument is sent. The block store of a terraform_data
+	// has such an argument too. Its version is optional, and its outputs have what was sent.
+	version = lazyregexp.New(`_wo_(version|revision)$|^\.?store\.(version|output|sensitive_output)\b`)
 )
 
 // Versions has the versions of the write-only arguments in a state, by the address of their resource.

@@ -10,9 +10,9 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/files/atomicfile"
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -86,8 +86,7 @@ func (r *Report) keep(ctx context.Context, stores []Store, kind Kind, document [
 func (r *Report) ListChanges(ctx context.Context, step string, planned []runtime.Change) {
 	list := result.ChangeList{Op: r.doc.Op, Step: step}
 	for _, c := range planned {
-		switch c.Action {
-		case plan.Create, plan.Update, plan.Replace, plan.Delete:
+		if effect.Of(c.Action).Changes() {
 			list.Resources = append(list.Resources, result.Change{Address: r.console.Secrets.Address(c.Resource.Addr), Action: c.Action})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -139,7 +140,7 @@ func journalText(where string) string {
 // foundByNext reports whether the next refresh finds all of these changes, because they only
 // concern resources that are in a state.
 func foundByNext(u *result.Unsaved) bool {
-	makes := func(c result.UnsavedResource) bool { return c.Action != plan.Delete && c.Action != plan.Update }
+	makes := func(c result.UnsavedResource) bool { return !effect.Of(c.Action).StaysTracked() }
 	return u.Count == len(u.Resources) && !slices.ContainsFunc(u.Resources, makes)
 }
 

@@ -15,6 +15,8 @@ const (
 	start    = "apply_start"
 	complete = "apply_complete"
 	summary  = "change_summary"
+	// Progress says that a change goes on. [Parse] gives it only for a create.
+	Progress = "apply_progress"
 )
 
 const (
@@ -27,7 +29,7 @@ const (
 // The values in a diff are indented by four spaces or more, so none of them passes for one of these lines.
 var (
 	headingLine = lazyregexp.New(`^ {1,2}# ` + instance + ` (?:is tainted, so (?:it )?)?(?:will|must) be (created|updated|replaced|destroyed)( due to changes in replace_triggered_by)?`)
-	hookLine    = lazyregexp.New(`^` + instance + `: (\w+)(?:\.\.\.| state\.\.\.| with '| complete after \S+)(?: \[\w+=(.*)\]$)?`)
+	hookLine    = lazyregexp.New(`^` + instance + `: (\w+)(?:(?: state| creating)?\.\.\.| with '| complete after \S+)(?: \[\w+=(.*)\]$)?`)
 	totalsLine  = lazyregexp.New(`^(Apply|Destroy) complete! Resources: `)
 )
 
@@ -37,7 +39,7 @@ var verbs = map[string]struct{ event, action string }{
 	"updated": {planned, plan.Update}, "Modifying": {start, plan.Update}, "Modifications": {complete, plan.Update},
 	"destroyed": {planned, plan.Delete}, "Destroying": {start, plan.Delete}, "Destruction": {complete, plan.Delete},
 	"replaced": {planned, plan.Replace}, "Reading": {start, "read"}, "Read": {complete, "read"},
-	"Refreshing": {"refresh_start", ""}, "Provisioning": {"provision_start", ""},
+	"Refreshing": {"refresh_start", ""}, "Provisioning": {"provision_start", ""}, "Still": {Progress, plan.Create},
 }
 
 // Parse returns the event that -json has for a line of standard output, which must be without colours. The event's Type

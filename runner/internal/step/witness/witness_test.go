@@ -28,19 +28,21 @@ func describe(e runtime.Event) string {
 
 func TestParse(t *testing.T) {
 	for line, want := range map[string]string{
-		"  # a.b will be updated in-place":                                "update a.b false",
-		"  # a.b is tainted, so it must be replaced":                      "replace a.b false",
-		"  # a.b will be replaced due to changes in replace_triggered_by": "replace a.b true",
-		`  # a.b["replace_triggered_by"] will be replaced, as requested`:  `replace a.b["replace_triggered_by"] false`,
-		"  # a.b (deposed object 0a1b) will be destroyed":                 "delete a.b false",
-		"a.b: Refreshing state... [id=x]":                                 "refresh_start a.b  x",
-		"a.b: Provisioning with 'local-exec'...":                          "provision_start a.b",
-		"data.a.b: Read complete after 1m2s [name=x]":                     "apply_complete data.a.b read x",
-		"Acquiring state lock. This may take a few moments...":            "state_lock_acquire",
-		"  # a.b has been deleted":                                        "",
-		"a.b: Still creating... [10s elapsed]":                            "",
-		"a.b: Importing... [id=x]":                                        "",
-		"[app] a.b: Creating...":                                          "",
+		"  # a.b will be updated in-place":                                       "update a.b false",
+		"  # a.b is tainted, so it must be replaced":                             "replace a.b false",
+		"  # a.b will be replaced due to changes in replace_triggered_by":        "replace a.b true",
+		`  # a.b["replace_triggered_by"] will be replaced, as requested`:         `replace a.b["replace_triggered_by"] false`,
+		"  # a.b (deposed object 0a1b) will be destroyed":                        "delete a.b false",
+		"a.b: Refreshing state... [id=x]":                                        "refresh_start a.b  x",
+		"a.b: Provisioning with 'local-exec'...":                                 "provision_start a.b",
+		"data.a.b: Read complete after 1m2s [name=x]":                            "apply_complete data.a.b read x",
+		"Acquiring state lock. This may take a few moments...":                   "state_lock_acquire",
+		"  # a.b has been deleted":                                               "",
+		"a.b: Still creating... [10s elapsed]":                                   "apply_progress a.b create",
+		"a.b: Still modifying... [id=x, 10s elapsed]":                            "",
+		" # a.b must be replaced, but the existing object will not be destroyed": "replace a.b false",
+		"a.b: Importing... [id=x]":                                               "",
+		"[app] a.b: Creating...":                                                 "",
 	} {
 		if got := describe(Parse(line)); got != want {
 			t.Errorf("%s gives %q, want %q", line, got, want)

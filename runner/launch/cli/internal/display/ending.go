@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/internal/text/plural"
@@ -169,7 +170,7 @@ func (s *Screen) printResult(e Ending, r *result.Result) {
 func (s *Screen) printUnsaved(e Ending, u result.Unsaved, journaled bool) {
 	var creates, others []result.UnsavedResource
 	for _, r := range u.Resources {
-		if r.Action == "update" || r.Action == "delete" {
+		if effect.Of(r.Action).StaysTracked() {
 			others = append(others, r)
 		} else {
 			creates = append(creates, r)
