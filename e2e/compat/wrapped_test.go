@@ -8,11 +8,12 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// The fixtures of these tests are from fa2ff6da. Only a pod can recover under wrap, so e2e/wrap tests that, in
+// The fixtures of these tests are from fa2ff6da, but for the last. Only a pod can recover under wrap, so e2e/wrap tests that, in
 // TestKilledUnderTheRelease.
 
 // TestRememberedPolicy launches a plan for a stack whose applied record has a policy.
@@ -47,5 +48,26 @@ func TestJudged(t *testing.T) {
 	s.wantAnswers()
 	if !record.Judged || record.Unjudged() || len(record.CutOff) != 1 {
 		t.Errorf("the record is %+v", record)
+	}
+}
+
+// TestLocated reads what 5b1c85ee has stored of a wrapped state: its location, its question and the note of a plan.
+func TestLocated(t *testing.T) {
+	s, server := unpack(t, "located.tar.gz"), kubetest.Shared(t)
+	s.namespace(server, "killed")
+	var notes int
+	var j journal.Journal
+	for _, secret := range s.create(server, "killed").Secrets {
+		record, _ := approval.Decode[approval.Ledger](secret.Data[approval.DataKey])
+		notes += len(record.PlanNotes)
+		if data := secret.Data[journal.DataKey]; data != nil {
+			var err error
+			j, err = journal.Decode(data)
+			check(t, err)
+		}
+	}
+	s.wantAnswers()
+	if notes != 1 || !strings.Contains(j.Location, "bucket states") || j.Error == nil {
+		t.Errorf("there are %d notes, and the journal is %+v", notes, j)
 	}
 }
