@@ -13,7 +13,7 @@ trap 'rm -rf "$tmp"' EXIT
 
 for program in "${programs[@]}"; do
 	said=$(CHECKPOINT_DISABLE=1 "$program" version 2>&1) || true
-	[[ $said =~ ^(Terraform|OpenTofu)\ v([^[:space:]]+) ]] || { echo "runtimes.sh: $program is neither Terraform nor OpenTofu: $said" >&2; exit 2; }
+	[[ $said =~ (Terraform|OpenTofu)\ v([^[:space:]]+) ]] || { echo "runtimes.sh: $program is neither Terraform nor OpenTofu: $said" >&2; exit 2; }
 	name=terraform
 	[ "${BASH_REMATCH[1]}" = Terraform ] || name=tofu
 	pass=1
