@@ -158,3 +158,17 @@ func TestTaintOfAFailedActionIsNotTakenForThatOfAStop(t *testing.T) {
 		})
 	}
 }
+
+func TestSavedPlanOfAnotherCommandLearnsTheOldIDFromTheState(t *testing.T) {
+	const state = `{"version": 4, "lineage": "ours", "resources": [{"mode": "managed", "type": "aws_vpc", "name": "a", "instances": [{"attributes": {"id": "old"}}]}]}`
+	for action, want := range map[string]string{plan.ForgetCreate: "old", plan.Replace: "old", plan.Create: ""} {
+		synctest.Test(t, func(t *testing.T) {
+			a := newApply(t, "other", state)
+			a.command.Planned = []plan.Change{{Address: "aws_vpc.a", Action: action}}
+			defer a.Record(t.Context(), &a.command)(step.Outcome{}, Ending{})
+			if run, _ := a.stored(t); run.Entries[0].OldID != want {
+				t.Errorf("%s: the journal has %+v", action, run.Entries)
+			}
+		})
+	}
+}

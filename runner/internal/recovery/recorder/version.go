@@ -3,13 +3,16 @@ package recorder
 import (
 	"bytes"
 	"context"
+	"sync"
 	"time"
 
+	"github.com/captf/captf-runner/internal/state/effect"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -43,4 +46,17 @@ func (r *Recorder) pull(ctx context.Context) []byte {
 		r.Steps.Console.Warn("the state could not be read before the apply: after a kill, a recovery may have to ask you", "error", err)
 	}
 	return state
+}
+
+// readOldIDs takes the IDs of the objects that a saved plan replaces from the state, if no refresh of this run has shown
+// them, as when another command has made the plan. A replacement that does not delete first has no event with that ID,
+// and a recovery may displace only the object that the journal names.
+func (r *recording) readOldIDs(ctx context.Context, planned []plan.Change) {
+	read := sync.OnceValues(func() (tfstate.File, bool) { return tfstate.Parse(r.pull(ctx)) })
+	for _, c := range planned {
+		if _, isKnown := r.createTracker.ids[c.Address]; !isKnown && effect.Of(c.Action).Replaces() && !(journal.Entry{Address: c.Address}).StateOnly() {
+			state, _ := read()
+			r.createTracker.ids[c.Address], _ = state.Current(c.Address)
+		}
+	}
 }
