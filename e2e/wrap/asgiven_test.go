@@ -3,6 +3,7 @@
 package wrap
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
@@ -52,17 +53,18 @@ func TestWhereTheTextCannotServe(t *testing.T) {
 		  provisioner "local-exec" { command = "kill -0 $(cat tunnel)" }
 		}
 		output "bucket" { value = "acme-terraform-logs" }`
-	for name, c := range map[string]struct{ flag, before string }{
-		"it serves": {}, "a log": {before: "export TF_LOG=error"}, "no diff": {flag: "--keep-diff=false"}, "no terminals": {before: "mount -t tmpfs none /dev/pts"},
+	for name, c := range map[string]struct{ runtime, flag, before string }{
+		"it serves": {}, "it serves Terraform": {runtime: "terraform"},
+		"a log": {before: "export TF_LOG=error"}, "no diff": {flag: "--keep-diff=false"}, "no terminals": {before: "mount -t tmpfs none /dev/pts"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			runtime := tools.Runtime{Name: "tofu", Path: tools.Bin(t, "tofu")} // not behind a script, so that it plans separately
+			runtime := tools.Runtime{Name: cmp.Or(c.runtime, "tofu"), Path: tools.Bin(t, cmp.Or(c.runtime, "tofu"))} // not behind a script, so that it plans separately
 			bareAndWrapped(t, runtime, scriptRepo("s3", twoFiles+tunnel), func(s *site) []string {
 				s.useMirror(tools.Mirror(t), tools.Providers(t))
 				s.flags, s.env = strings.Fields(c.flag), append(s.env, "AWS_ROLE_SESSION_NAME=terraform")
 				p := s.run(0, opening("s3")+c.before+"\n$TF apply -no-color -auto-approve -var content=one").isProtected()
-				if isReworded := strings.Contains(p.stdout.String(), ": (local-exec): "); isReworded != (!s.isBare && name != "it serves") {
+				if isReworded := strings.Contains(p.stdout.String(), ": (local-exec): "); isReworded != (!s.isBare && c.flag+c.before != "") {
 					t.Errorf("the output is reworded: %t\n%s", isReworded, p)
 				}
 				_, outputs, _ := strings.Cut(p.stdout.String(), "\nOutputs:\n")

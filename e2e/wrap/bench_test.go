@@ -30,7 +30,8 @@ output "name" { value = aws_ssm_parameter.setting[0].name }
 `
 
 // BenchmarkWrap compares a whole pod under wrap with the same pod without it. Each pod initialises a new checkout, and
-// updates every resource. The goal is 1.1 times the bare time, plus 0.3 s for each plan or apply.
+// updates every resource. The goal is 1.1 times the bare time, plus 0.3 s for each plan or apply. SMOKE_RUNTIME names
+// another runtime than the pinned OpenTofu.
 func BenchmarkWrap(b *testing.B) {
 	const apply = "$TF apply -auto-approve -var content=$TF_VAR_stamp"
 	for _, c := range []struct {
@@ -46,7 +47,7 @@ func BenchmarkWrap(b *testing.B) {
 		{"aws", opening("s3") + apply, 1, scriptRepo("s3", awsParameters), tools.ReleasedAWS},
 	} {
 		b.Run(c.name, func(b *testing.B) {
-			s := newSite(b, tools.Runtimes(b)[0], c.repo)
+			s := newSite(b, tools.AnyRuntime(b), c.repo)
 			s.useMirror(c.mirror(b))
 			if c.name == "aws" {
 				s.env = slices.Concat(mototest.Start(b).Env(), s.env) // the state stays with the site's gateway

@@ -33,10 +33,11 @@ type Recording struct {
 	Revisions json.RawMessage `json:",omitempty"`
 }
 
-// Load returns the recording of testdata/NAME.tf.
+// Load returns the recording of testdata/NAME.tf. For a root that is recorded with both runtimes, name is NAME.tofu or
+// NAME.terraform.
 func Load(tb testing.TB, name string) Recording {
 	tb.Helper()
-	root, err := files.ReadFile("testdata/" + name + ".tf")
+	root, err := files.ReadFile("testdata/" + strings.Split(name, ".")[0] + ".tf")
 	must(tb, err)
 	packed, err := files.ReadFile("testdata/" + name + ".json.gz")
 	must(tb, err)
