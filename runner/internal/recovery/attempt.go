@@ -87,6 +87,10 @@ func (a *attempt) inFlight() bool { return a.known == mayExist }
 // it stays true once a recovery or a person has identified the object.
 func (a *attempt) cutOff() bool { return a.inFlight() || !a.entry.Began.IsZero() }
 
+// needsStatus reports whether only the object's status can show that its create has succeeded. That includes an object
+// that a person has accepted although its create was not even seen to begin.
+func (a *attempt) needsStatus() bool { return a.cutOff() || a.entry.ImportID != "" && a.entry.ID == "" }
+
 func (a *attempt) finishedButMissing() bool { return !a.inFlight() && !a.inState() }
 
 // isSettled reports whether no later run has to look for the object.

@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"context"
-	"slices"
 
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
@@ -43,22 +42,24 @@ func (a *attempt) whyNotByName(imported object.Change) string {
 // whyReplaced says why an apply would replace an imported object that may be in use, or returns "". An object may be in
 // use if it was imported because of its name, its tags or its age, or if somebody may have finished it by hand. The
 // argument forced has the addresses of --replace.
+//
+// The text promises no replacement, because most defects do not count once a person has accepted the object.
+// [Recovery.harmOfAccepting] says what happens then.
 func (a *attempt) whyReplaced(imported object.Change, status provider.Status, forced []string) string {
 	if !a.byName && !a.mayBeTwin && !a.mayBeFinishedByHand(imported.Before, status) {
 		return ""
 	}
 	why := a.defect(imported, status)
-	isReplaced := imported.Replaces() && !imported.IsSpared()
-	if why == "" && (isReplaced || slices.Contains(forced, a.address)) {
-		why = "of replace_triggered_by or --replace"
+	if why == "" && isReplaced(imported, forced) {
+		why = "replace_triggered_by or --replace applies to it"
 	}
 	switch {
 	case why == "":
 		return ""
 	case a.mayBeTwin:
-		return "it may be an identical object of somebody else, and " + acceptingReplaces + ", because " + why
+		return "it may be an identical object of somebody else, and " + why
 	}
-	return "only its name fits, and an apply would replace it, because " + why
+	return "only its name fits, and " + why
 }
 
 // announceAdopted warns of each object that is imported because of its name, its tags or its age. An import by name

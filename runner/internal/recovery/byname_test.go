@@ -64,7 +64,7 @@ func TestNoObjectIsAdoptedFromAnAliasOfItsType(t *testing.T) {
 }
 
 func TestAdoptionByName(t *testing.T) {
-	const at, adopted, replaced = "pg_role.a", `WARN.*only because it has the planned name.*resource=pg_role.a id=x`, "an apply would replace it, because "
+	const at, adopted, replaced = "pg_role.a", `WARN.*only because it has the planned name.*resource=pg_role.a id=x`, "only its name fits, and "
 	configMap := func(s *stack) *block { s.configure = adoptByName; return s.configMap("a", "a") }
 	scenarios{
 		"in flight":           {goesOn, "a=x", adopted, func(s *stack) { s.namesake(at) }},
@@ -89,14 +89,14 @@ func TestAdoptionByName(t *testing.T) {
 		"provisioners":           {asks, "", replaced + "a provisioner.*it may be x", func(s *stack) { s.namesake(at).provisioned = true }},
 		"a hidden step":          {asks, "", replaced + "its create may not have", func(s *stack) { s.namesake("aws_security_group.a") }},
 		"an unreadable argument": {asks, "", replaced + "an import cannot read its seed", func(s *stack) { s.namesake(at).replacedFor = "seed" }},
-		"replace_triggered_by":   {asks, "", replaced + "of replace_triggered_by", func(s *stack) { s.namesake(at).triggered = true }},
+		"replace_triggered_by":   {asks, "", replaced + "replace_triggered_by", func(s *stack) { s.namesake(at).triggered = true }},
 		"a predecessor":          {asks, "a=old", "the old object is kept too", func(s *stack) { s.replacing(s.namesake(at)) }},
 		"a dependency that is made again": {asks, "gate=1", noProof, func(s *stack) {
 			s.started("terraform_data.gate", "1").Provisioning = true
 			s.save("terraform_data.gate", "1", "")
 			s.unseen(s.namesake(at)).needs = "terraform_data.gate"
 		}},
-		"--replace": {asks, "", replaced + "of .*--replace", func(s *stack) {
+		"--replace": {asks, "", replaced + ".*--replace", func(s *stack) {
 			s.namesake(at)
 			s.configure = func(r *Recovery) { adoptByName(r); r.Steps.Args.Replace = []string{at} }
 		}},

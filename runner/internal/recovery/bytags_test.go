@@ -80,9 +80,9 @@ func TestTagsOfCAPTFCountAsAReceipt(t *testing.T) {
 		"an older machine":     {asks, "", "older than the create", madeAfter(-3 * time.Second)},
 		"a later machine":      {asks, "", noProof, madeAfter(10*time.Minute + time.Second)},
 
-		"provisioners": {asks, "", acceptingReplaces + ", because a provisioner", func(s *stack) { s.tagged().provisioned = true }},
-		"a trigger":    {asks, "", acceptingReplaces + ", because of replace_triggered_by", func(s *stack) { s.tagged().triggered = true }},
-		"an unread argument, and other files": {asks, "", acceptingReplaces + ", because an import cannot read its seed", func(s *stack) {
+		"provisioners": {asks, "", "a provisioner.*; " + acceptingReplaces, func(s *stack) { s.tagged().provisioned = true }},
+		"a trigger":    {asks, "", "replace_triggered_by.*; " + acceptingReplaces, func(s *stack) { s.tagged().triggered = true }},
+		"an unread argument, and other files": {asks, "", "an import cannot read its seed; " + acceptingReplaces, func(s *stack) {
 			s.unread(s.tagged())
 			s.killed.Files = "other"
 		}},

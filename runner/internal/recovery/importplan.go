@@ -126,7 +126,7 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 			p.read[e.Hook.Resource.Addr] = true
 		}
 	})
-	cutOff := addresses(offers, (*attempt).cutOff)
+	cutOff := addresses(offers, (*attempt).needsStatus)
 	maps.Copy(cutOff, r.worklist.undecidedStops())
 	log, closeLog := r.Waits.ReadStatuses(ctx, &c, cutOff)
 	out, err := run(ctx, c)

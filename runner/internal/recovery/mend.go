@@ -37,7 +37,9 @@ func (r *Recovery) learnOrigins(ctx context.Context, finder *search.Search, stat
 	needsCreate := func(a *attempt) bool {
 		change := p.changes[a.address]
 		mayTakePlanned := provider.CreatesAtOnce(a.kind()) && !change.Actions.NoOp() && w.hadPlannedValues(a, change)
-		return change.Imports && a.origin.Create.Address == "" && (mayIgnore || mayTakePlanned || len(change.Replacing) > 0)
+		wait, _ := provider.WaitOf(a.kind())
+		hasOwnTimeout := wait.IsOn(change.After) && change.Configured["timeouts"]
+		return change.Imports && a.origin.Create.Address == "" && (mayIgnore || mayTakePlanned || hasOwnTimeout || len(change.Replacing) > 0)
 	}
 	if !slices.ContainsFunc(offers, needsCreate) {
 		return nil

@@ -48,9 +48,8 @@ func (r *Recovery) harmOfAccepting(f finding) string {
 		return ""
 	}
 	c := a.shown
-	isForced := (c.Replaces() && !c.IsSpared()) || slices.Contains(r.Steps.Args.Replace, a.address)
 	switch {
-	case isForced, len(c.Replacing) > 0, c.Provisioned, a.entry.Provisioning:
+	case isReplaced(c, r.Steps.Args.Replace), len(c.Replacing) > 0, c.Provisioned, a.entry.Provisioning:
 		return acceptingReplaces
 	case c.StopsFor() != "":
 		return "an apply would stop this machine to change its " + c.StopsFor() + ", and " + acceptingStops

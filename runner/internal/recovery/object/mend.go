@@ -70,6 +70,10 @@ func (c *Change) Mend(from Origin) {
 		c.takeUnread(from)
 		c.takePlanned(from)
 	}
+	// The plan of an import without changes lacks the timeouts, and the wait for a workload has to end when its create would.
+	if limit := from.Create.After["timeouts.create"]; limit != "" {
+		c.After["timeouts.create"] = limit
+	}
 	c.Marks = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Marks, from.Create.Marks))))
 }
 
