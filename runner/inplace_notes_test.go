@@ -38,3 +38,14 @@ func TestPlanWithoutANoteIsRefusedOnlyForAPendingJournal(t *testing.T) {
 		t.Errorf("the commands are %q\n%s", calls, r.stderr)
 	}
 }
+
+func TestOnlyAFullDestroyDropsAllNotes(t *testing.T) {
+	for line, want := range map[string]int{"destroy -auto-approve": 0, "destroy -auto-approve -target=a.b": 1, "apply -auto-approve": 1} {
+		r := newScriptRun(t)
+		r.command("plan -out=saved", 0, 0)
+		r.command(line, 0, 0)
+		if _, record := r.storedRecords(); len(record.PlanNotes) != want {
+			t.Errorf("%s leaves %d notes", line, len(record.PlanNotes))
+		}
+	}
+}

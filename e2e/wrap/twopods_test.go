@@ -45,7 +45,8 @@ func TestDestroyThatWasPlannedInAnotherPod(t *testing.T) {
 	})
 }
 
-// No controller runs here, so the rollout never ends, and the undisturbed apply fails.
+// No controller runs here, so the rollout never ends, and the undisturbed apply fails. Other plans come between this one
+// and its apply, and must not push its note out.
 func TestEndlessRolloutThatWasPlannedInAnotherPod(t *testing.T) {
 	const root = ownCluster + `
 		variable "image" {}
@@ -80,7 +81,9 @@ func TestEndlessRolloutThatWasPlannedInAnotherPod(t *testing.T) {
 				return err == nil
 			})
 			first.ends(0)
-			last := s.start(s.planElsewhere("-var image=new"))
+			apply := s.planElsewhere("-var image=new")
+			s.run(0, opening("s3")+"for other in $(seq 8); do $TF plan -refresh=false -out=plan -var image=$other; done")
+			last := s.start(apply)
 			if !s.isBare {
 				last.await("the rollout", func() bool {
 					shop, err := s.client.AppsV1().Deployments(s.namespace).Get(t.Context(), "shop", metav1.GetOptions{})
@@ -92,4 +95,14 @@ func TestEndlessRolloutThatWasPlannedInAnotherPod(t *testing.T) {
 			return []string{fmt.Sprint("succeeds: ", last.wait() == 0, ", names it: ", strings.Contains(last.stderr.String(), "kubernetes_deployment_v1.shop"))}
 		})
 	})
+}
+
+func TestDestroyLeavesNoNoteOfAPlan(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, tools.AnyRuntime(t), scriptRepo("s3", twoFiles))
+	s.run(0, opening("s3")+applyProd+"\n"+planProd+" -out=unused\n$TF destroy -auto-approve -var-file=prod.tfvars").isProtected()
+	secrets, err := s.client.CoreV1().Secrets(s.namespace).List(t.Context(), metav1.ListOptions{})
+	if s.check(err); len(secrets.Items) > 0 {
+		t.Errorf("the Secret %s is left", secrets.Items[0].Name)
+	}
 }

@@ -33,3 +33,15 @@ func TestStoredNoteOpens(t *testing.T) {
 		t.Errorf("the note is %+v", note)
 	}
 }
+
+func TestNotesFitIntoASecret(t *testing.T) {
+	for size, want := range map[int]int{300: 100, 100 << 10: 6, 600 << 10: 1} {
+		var stored [][]byte
+		for range 120 {
+			stored = Add(stored, make([]byte, size))
+		}
+		if len(stored) != want {
+			t.Errorf("%d notes of %d bytes are kept, want %d", len(stored), size, want)
+		}
+	}
+}
