@@ -37,3 +37,11 @@ func TestAdviceOnABareLockFitsItsHolder(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnHTTPStateMayNeedForceUnlock(t *testing.T) {
+	for suffix, want := range map[string]bool{"wrap-0123456789abcdef-http": true, "wrap-0123456789abcdef-s3": false} {
+		if next := (bareState{suffix: suffix}).adviseOnDeadWrap(); strings.Contains(next, "force-unlock") != want {
+			t.Errorf("%s: %s", suffix, next)
+		}
+	}
+}
