@@ -159,6 +159,7 @@ var jobHints = failure.Hints{
 	Runtime:    "put tofu or terraform into the image, or name it with --bin",
 	Init:       "correct the module or its inputs, or the settings of --backend-config",
 	Unread:     "copy it out of this pod and restore it, or run again in the same working directory",
+	NoDiff:     "--keep-diff=false",
 	DeadHolder: failure.ForceUnlock,
 	DiskFull:   failure.OtherWorkdir,
 	LeftLock:   func(id string) string { return "give the next run --force-unlock " + id },
@@ -177,6 +178,7 @@ func (p profile) hints(besideState bool) failure.Hints {
 	switch {
 	case p.starter == byLauncher: // whoever has launched a Job cannot give flags to its runner
 		hints.DeadHolder = "release it with captf lock release"
+		hints.NoDiff = "--diff=false"
 		hints.DiskFull = "give the pod more ephemeral storage"
 		hints.LeftLock = func(string) string { return "the next launch releases it" }
 	case p.starter == byScript:

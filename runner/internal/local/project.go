@@ -71,6 +71,7 @@ func (p *Project) Hints(defaultResult bool) failure.Hints {
 		Module:     "name the module's directory with --module",
 		Runtime:    "install tofu or terraform, or name it with --bin",
 		Unread:     saves,
+		NoDiff:     "--keep-diff=false",
 		DeadHolder: failure.ForceUnlock,
 		DiskFull:   failure.OtherWorkdir,
 		LeftLock:   func(string) string { return "the next run of this module releases it" },

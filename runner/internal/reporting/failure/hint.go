@@ -15,6 +15,7 @@ type Hints struct {
 	Runtime string // the advice if there is no runtime
 	Init    string // the advice if init rejects the configuration
 	Unread  string // the advice if a state that could not be saved cannot be read either
+	NoDiff  string // the flag with which an apply does not plan separately for its diff
 	// DeadHolder says how to release a lock whose holder is dead.
 	DeadHolder string
 	// DiskFull is the advice if the disk of the working directory is full.
