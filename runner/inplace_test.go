@@ -23,9 +23,11 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// inPlaceStub notes its arguments but for -chdir and version, and otherwise prints nothing but an empty state and plan.
+// inPlaceStub notes its arguments but for -chdir, version and workspace, and otherwise prints nothing but an empty state
+// and plan.
 const inPlaceStub = `#!/bin/sh
 dir=${1#-chdir=}; shift
+[ "$1" != workspace ] || { [ ! -e "$dir/workspace.sh" ] || . "$dir/workspace.sh"; exit; }
 [ "$1" = version ] && cat "$dir/../version" 2>/dev/null
 [ "$1" = version ] || echo "$* ${TF_CLI_ARGS:+with TF_CLI_ARGS}" >>"$dir/../calls"
 for arg; do case $arg in -out=/*) echo plan >"${arg#-out=}" ;; -out=*) echo plan >"$dir/${arg#-out=}" ;; esac; done

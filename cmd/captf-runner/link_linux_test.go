@@ -10,9 +10,10 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
-// shim returns the lines that put a script with this text in front of the stub, but behind the links.
+// shim returns the lines that put a script with this text in front of the stub, but behind the links. The text does not
+// run for a link's question about the workspace.
 func shim(text string) string {
-	return "mv bin/tofu bin/real; cat >bin/tofu <<'END'\n#!/bin/sh\n" + text + "\nEND\nchmod +x bin/tofu\n"
+	return "mv bin/tofu bin/real; cat >bin/tofu <<'END'\n#!/bin/sh\n[ $1 != workspace ] || exit\n" + text + "\nEND\nchmod +x bin/tofu\n"
 }
 
 func TestIdleCommandThatCatchesTheSignalGetsItAlone(t *testing.T) {
