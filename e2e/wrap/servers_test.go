@@ -305,6 +305,7 @@ func onGCS(r *remote) {
 
 // onGitLab starts a stand-in for GitLab, which keeps of a lock only its ID, its time and the account.
 func onGitLab(r *remote) {
+	const states = "/api/v4/projects/1/terraform/state"
 	var state []byte
 	var id, since string
 	serials := map[int]bool{}
@@ -315,7 +316,7 @@ func onGitLab(r *remote) {
 			Serial                                           int `json:"serial,omitempty"`
 		}
 		_ = json.Unmarshal(body, &sent)
-		switch route := req.Method + " " + req.URL.Path; {
+		switch route := req.Method + " " + strings.TrimPrefix(req.URL.Path, states); {
 		case route == "POST /app/lock":
 			if id == "" {
 				id, since = sent.ID, time.Now().UTC().Format(time.RFC3339Nano)
@@ -337,7 +338,7 @@ func onGitLab(r *remote) {
 		default:
 			state, serials[sent.Serial] = body, true
 		}
-	})) + "/app"
+	})) + states + "/app"
 	r.env = append(r.env, "TF_HTTP_ADDRESS="+address, "TF_HTTP_LOCK_ADDRESS="+address+"/lock", "TF_HTTP_UNLOCK_ADDRESS="+address+"/lock",
 		"TF_HTTP_LOCK_METHOD=POST", "TF_HTTP_UNLOCK_METHOD=DELETE")
 	r.declare("http")

@@ -195,7 +195,7 @@ func TestLadder(t *testing.T) {
 		{0, 0, 0},
 	}
 	for _, tt := range tests {
-		if got := newLadder(tt.budget); got != (ladder{tt.again, tt.kill}) {
+		if got := newLadder(tt.budget); got != (ladder{again: tt.again, kill: tt.kill}) {
 			t.Errorf("newLadder(%s) = %+v, want %s and %s", tt.budget, got, tt.again, tt.kill)
 		}
 	}

@@ -39,6 +39,12 @@ func (p *Pod) RunsAlone(pid int) bool {
 
 // StopTimeout returns how long a run may take to stop, so that it has ended well before the kubelet kills it.
 func (p *Pod) StopTimeout() time.Duration {
-	grace := time.Duration(p.Spec.TerminationGracePeriodSeconds) * time.Second
-	return grace - min(grace/3, 30*time.Second)
+	return p.grace() - min(p.grace()/3, 30*time.Second)
+}
+
+// LastCall returns how long after the pod's SIGTERM a runtime may get its second signal, and still release its lock.
+func (p *Pod) LastCall() time.Duration { return p.grace() - min(p.grace()/7, 4*time.Second) }
+
+func (p *Pod) grace() time.Duration {
+	return time.Duration(p.Spec.TerminationGracePeriodSeconds) * time.Second
 }
