@@ -144,6 +144,7 @@ func (r *Recovery) Command(flags ...string) string {
 // could not save. If the argument changes is true, it also imports the objects that the state lacks. That argument is
 // for an apply, a destroy and the operation recover. Recover returns an error if the operation cannot safely run now.
 func (r *Recovery) Recover(ctx context.Context, changes bool, run step.RunFunc) error {
+	defer r.Steps.Console.Remind("still recovering from an interrupted run")()
 	err := r.recoverJournal(ctx, changes, run)
 	if err != nil {
 		return err

@@ -14,10 +14,9 @@ import (
 const hidden = "hunter2-hunter2"
 
 func TestConsole(t *testing.T) {
-	secrets := redact.New()
-	secrets.Add("s3cr3t")
 	var out bytes.Buffer
-	c := &Console{out: &out, Secrets: secrets, Terminal: true}
+	c := New(&out, true, slog.DiscardHandler)
+	c.Secrets.Add("s3cr3t")
 	c.Live("1 of 2 s3cr3t")
 	c.Print("line s3cr3t")
 	c.Live("2 of 2")
@@ -26,7 +25,7 @@ func TestConsole(t *testing.T) {
 		t.Errorf("terminal got %q, want %q", out.String(), want)
 	}
 	out.Reset()
-	c = &Console{out: &out, Secrets: secrets}
+	c = New(&out, false, slog.DiscardHandler)
 	c.Live("never in a log")
 	c.Print("line")
 	if out.String() != "line\n" {
@@ -41,10 +40,10 @@ func TestConsoleOfControlCharacters(t *testing.T) {
 		"hunter2-hunter2": "a hunter2-\x07hunter2 b",
 		"[31mhunter2":     "a \x1b[31mhunter2 b",
 	} {
-		secrets := redact.New()
-		secrets.Add(secret)
 		var out bytes.Buffer
-		(&Console{out: &out, Secrets: secrets}).Print(line)
+		c := New(&out, false, slog.DiscardHandler)
+		c.Secrets.Add(secret)
+		c.Print(line)
 		if got := out.String(); strings.Contains(got, "hunter2") || !strings.HasSuffix(got, " b\n") {
 			t.Errorf("the line %q with the secret %q is printed as %q", line, secret, got)
 		}

@@ -72,6 +72,8 @@ func (c *Console) Alert(reason, message string) { c.add("Warning", reason, messa
 
 // Step calls a function between the events for the start and the end of a step, and returns the function's error.
 func (c *Console) Step(name string, do func() error) error {
+	outer := c.swapStep(name)
+	defer c.swapStep(outer)
 	c.Notify("StepStarted", name)
 	if err := do(); err != nil {
 		c.Alert("StepFailed", name+": "+strings.TrimPrefix(err.Error(), name+": "))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/captf/captf-runner/runner/redact"
 )
@@ -11,10 +12,12 @@ import (
 // redacting is a log handler that removes secrets from everything that is logged.
 type redacting struct {
 	slog.Handler
-	redact *redact.Redactor
+	redact  *redact.Redactor
+	silence *time.Timer // the console's, which each record starts again
 }
 
 func (h redacting) Handle(ctx context.Context, record slog.Record) error {
+	h.silence.Reset(longSilence)
 	clean := slog.NewRecord(record.Time, record.Level, h.redact.String(record.Message), record.PC)
 	record.Attrs(func(a slog.Attr) bool {
 		clean.AddAttrs(h.clean(a))
@@ -28,11 +31,11 @@ func (h redacting) WithAttrs(attrs []slog.Attr) slog.Handler {
 	for i, a := range attrs {
 		clean[i] = h.clean(a)
 	}
-	return redacting{h.Handler.WithAttrs(clean), h.redact}
+	return redacting{h.Handler.WithAttrs(clean), h.redact, h.silence}
 }
 
 func (h redacting) WithGroup(name string) slog.Handler {
-	return redacting{h.Handler.WithGroup(name), h.redact}
+	return redacting{h.Handler.WithGroup(name), h.redact, h.silence}
 }
 
 // clean converts an attribute to text as it will be printed, and removes secrets.
