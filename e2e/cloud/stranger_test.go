@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -50,7 +51,7 @@ func TestStrangerInsteadOfOurs(t *testing.T) {
 	theirs := s.stranger(t)
 	s.killMachine(t, false)
 	o := s.Must(t, result.ExitPerson, "destroy", s.nextJob(t)...)
-	s.answer(t, o, "to reject "+theirs)
+	s.answer(t, o, "to reject "+theirs+advice.Aside(advice.Rejection))
 	s.wantConverged(t, s.Must(t, 0, "destroy", s.nextJob(t)...), 0)
 }
 

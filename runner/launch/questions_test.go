@@ -360,7 +360,7 @@ func TestCandidatesMayBeCut(t *testing.T) {
 	m := manage(t)
 	m.journals(mayExist)
 	m.run(naming.Apply, aboutCreate)
-	if q := m.question(ReasonBackingOff); !strings.Contains(q.Text, "log may have more candidates") {
+	if q := m.question(ReasonBackingOff); !strings.Contains(q.Text, "log may have more candidates") || !strings.Contains(q.Text, "a rejection is final") {
 		t.Errorf("the question is %+v", q)
 	}
 }

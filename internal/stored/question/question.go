@@ -149,8 +149,8 @@ func IsAboutCreate(o cause.Object) bool {
 	return o.Kind == cause.Question || o.Kind == cause.LostSecret || o.Kind == cause.HalfMade
 }
 
-// stopHasAnswer reports whether a person has answered at least one of the questions that stopped the last run.
-func (f Facts) stopHasAnswer() bool {
+// StopHasAnswer reports whether a person has answered at least one of the questions that stopped the last run.
+func (f Facts) StopHasAnswer() bool {
 	objects, _ := f.stoppedBy()
 	all := f.All()
 	return slices.ContainsFunc(objects, func(o cause.Object) bool {
@@ -196,7 +196,7 @@ func (f Facts) aboutCreates() (questions []Question) {
 		}
 		// The run's result has only the first few candidates, and none with a masked secret.
 		if len(q.Candidates) > 0 && q.Kind == cause.Question {
-			asked.Text += "; the job's log may have more candidates" + advice.Aside(strings.Join(advice.Times(f.Journal, at), "; "))
+			asked.Text += "; " + advice.Rejection + "; the job's log may have more candidates" + advice.Aside(strings.Join(advice.Times(f.Journal, at), "; "))
 		}
 		asked.findings = f.findings(all[at], q.Candidates)
 		questions = append(questions, asked)

@@ -62,7 +62,7 @@ func (r Record) Next(f Facts, job string, repeats bool) Record {
 		next.Answered = r.Answered
 	} else {
 		// a person may have answered before the controller saw the Job's end
-		next.Answered = !repeats && f.stopHasAnswer()
+		next.Answered = !repeats && f.StopHasAnswer()
 	}
 	for key, name := range r.Masked {
 		if keys[key] {

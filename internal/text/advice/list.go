@@ -12,7 +12,7 @@ import (
 // The clauses that follow a [List]: how to accept all objects, how to reject one, and how to avoid the questions.
 const (
 	AcceptAll = "if the run has made them all, run this to accept them"
-	RejectAny = "to reject one, put --dismiss 'ADDRESS' in place of its --import"
+	RejectAny = "to reject one, put --dismiss 'ADDRESS' in place of its --import; " + Rejection
 	ByName    = "an apply with --adopt-by-name would end each question, but it takes older objects too"
 )
 

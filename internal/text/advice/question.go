@@ -25,6 +25,11 @@ const ListRights = "the provider needs the rights to list these kinds and custom
 // Undeclared is the reason for a question with [cause.Object.Undeclared].
 const Undeclared = "the root module lacks this address: first run the operation recover with the killed run's root module and variables, or put it back for one run"
 
+// Rejection says what follows if a person rejects a candidate. It must not advise a delete, because the object is then
+// somebody else's.
+const Rejection = "a rejection is final, and leaves the object alone; " +
+	"if the name is taken, the create fails until you choose another, or add an import block"
+
 // Answer is one way to settle a question.
 type Answer struct {
 	Text string
@@ -92,7 +97,7 @@ func (q Question) Answers() []Answer {
 	}
 	reject := "dismiss it"
 	if len(q.Candidates) > 0 {
-		reject = "run this to reject " + strings.Join(q.Candidates, " and ")
+		reject = "run this to reject " + strings.Join(q.Candidates, " and ") + Aside(Rejection)
 	}
 	const madeNone = "if the run has made none"
 	dismissal := q.dismissal(madeNone + ", " + reject)
