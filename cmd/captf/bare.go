@@ -14,6 +14,8 @@ import (
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/state/copies"
+	"github.com/captf/captf-runner/internal/stored/history/store"
+	"github.com/captf/captf-runner/internal/stored/question"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/journal"
@@ -42,6 +44,11 @@ func (b bareState) name() string { return shell.Join("--suffix", b.suffix) }
 
 func (b bareState) command(words string, more ...string) string {
 	return strings.Join(append([]string{b.cl.captf, words, b.name(), "-n", b.cl.namespace}, more...), " ")
+}
+
+// records returns the state's journal, and its record of interrupted updates.
+func (b bareState) records() question.Records {
+	return question.Records{Journal: b.cl.Journal(b.suffix), Approvals: store.Store{Secrets: b.cl.Secrets}.Approvals(b.suffix)}
 }
 
 // orBare takes the error of a search for the stack with this suffix. If the error says that there is no such stack, but

@@ -40,6 +40,11 @@ changed. The exit code is 1 if a person is needed.`,
 			if errors.As(err, new(inventory.NoMatch)) && len(args) == 1 {
 				o, err = cl.orWorkspace(c.Context(), args[0], err)
 			}
+			if b, isBare := errors.AsType[bareState](err); isBare {
+				if f, _, _ := readFacts(c.Context(), b.records(), nil); len(f.Journal.Runs)+len(f.All()) > 0 {
+					return fmt.Errorf("first run `%s`, which shows what a run has left unfinished; %w", b.command("state recover"), err)
+				}
+			}
 			if err != nil {
 				return err
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/stored/question"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
@@ -44,32 +45,32 @@ from it. The updates and actions that were interrupted follow. This command neve
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			records, stop, b, err := a.recordsOf(c.Context(), file, which, args)
+			var isAnswered bool
 			if err == nil && (len(edits.imports)+len(edits.dismiss) > 0 || edits.dismissUnknown) {
-				if err = edits.record(c.Context(), records); err == nil {
-					a.note("Your answer is recorded, for the next apply or destroy.")
-				}
+				isAnswered, err = a.recordAnswers(c.Context(), edits, records, stop)
 			}
 			if err != nil {
 				return err
 			}
-			j, err := records.Journal.Read(c.Context())
+			f, unread, err := readFacts(c.Context(), records, stop)
 			if err != nil {
 				return err
 			}
-			ledger, err := records.Approvals.Read(c.Context())
-			if err != nil {
-				fmt.Fprintln(a.streams.ErrOut, "warning: no updates or actions are listed:", err)
+			if unread != nil {
+				fmt.Fprintln(a.streams.ErrOut, "warning: no updates or actions are listed:", unread)
 			}
-			views := viewJournal(j)
-			location := cmp.Or(j.Location, ledger.Location)
-			isWrapped := location != "" && file == ""
+			views := viewJournal(f.Journal)
+			isWrapped := locationOf(f) != "" && file == ""
 			if isWrapped {
-				a.note("State: " + location + ". Once no question is open, run its Job again. If that applies a plan from another Job, run that one first.")
-				stop = cmp.Or(j.Error, ledger.Error)
+				a.note("State: " + locationOf(f) + ". Once no question is open, run its Job again. If that applies a plan from another Job, run that one first.")
 			}
-			for _, q := range (question.Facts{Journal: j, Approvals: ledger, Error: stop}).All() {
+			open := unanswered(f)
+			for _, text := range advice.Times(f.Journal, open...) {
+				a.note(text)
+			}
+			for _, q := range f.All() {
 				if isWrapped {
-					q.Text = a.explainWrapped(b, q, stop)
+					q.Text = a.explainWrapped(b, q, f.Error)
 				}
 				if !q.IsCreate {
 					views = append(views, entryView{Address: q.Address, Status: string(q.Kind), Since: q.Since, Next: q.Text})
@@ -80,6 +81,13 @@ from it. The updates and actions that were interrupted follow. This command neve
 			for i, v := range views {
 				if isWrapped || b.elsewhere() != "" { // an older runner stores no location
 					views[i].Next = wrappedWords.Replace(v.Next)
+				}
+			}
+			// Only the command that answers may give the all-clear, because a mistyped name has no question either.
+			if isAnswered && open == nil && unread == nil {
+				defer a.note("No question is open. Run the Job again, or your apply or destroy.")
+				if len(views) == 0 && out.format == "" {
+					return nil // the table would only say that there is no journal
 				}
 			}
 			return a.print(out, views, func() error { return a.journalTable(out, views, records.Journal.Store.String()) })
@@ -106,47 +114,81 @@ func (a *app) recordsOf(ctx context.Context, file string, which *objectFlags, ar
 	if err != nil {
 		return question.Records{}, nil, named, err
 	}
-	stored := store.Store{Secrets: cl.Secrets}
 	// Ignore an error. Without the history, the list refers to the run's log for its questions.
-	h, _ := stored.Read(ctx, suffix)
+	h, _ := store.Store{Secrets: cl.Secrets}.Read(ctx, suffix)
 	if in := history.Summarize(h.Runs, nil).Incident; in != nil && in.Latest().Cause.IsUnderstood() {
 		stop = &result.Error{Reason: result.ReasonRecovery, Cause: in.Latest().Cause.Encode()}
 	}
-	return question.Records{Journal: cl.Journal(suffix), Approvals: stored.Approvals(suffix)}, stop, bareState{cl, suffix}, nil
+	named = bareState{cl, suffix}
+	return named.records(), stop, named, nil
 }
 
-// record stores the answers. If one of them names an unknown address, it stores none.
-func (e *recoverEdits) record(ctx context.Context, records question.Records) error {
-	j, err := records.Journal.Read(ctx)
-	if err != nil {
-		return err
+// readFacts reads what a state's questions are derived from. stop is as in [app.recordsOf]. A wrapped state has no
+// history, and keeps that error in its records. The result unread is the error of the record of approvals, which only
+// the questions about updates and actions need.
+func readFacts(ctx context.Context, records question.Records, stop *result.Error) (f question.Facts, unread, err error) {
+	f.Journal, err = records.Journal.Read(ctx)
+	f.Approvals, unread = records.Approvals.Read(ctx)
+	f.Error = stop
+	if locationOf(f) != "" {
+		f.Error = cmp.Or(f.Journal.Error, f.Approvals.Error)
 	}
-	ledger, unread := records.Approvals.Read(ctx) // only answers about updates and actions need this record
-	all := question.Facts{Journal: j, Approvals: ledger}.All()
+	return f, unread, err
+}
+
+// unanswered returns the addresses about which a person has yet to answer. If the last run has asked, only the questions
+// that block count, because the next run may settle the others by itself.
+func unanswered(f question.Facts) (addresses []string) {
+	for _, q := range f.All() {
+		if q.Blocks || q.IsOpen && f.Error == nil {
+			addresses = append(addresses, q.Address)
+		}
+	}
+	return addresses
+}
+
+// recordAnswers stores the answers. If one of them names an unknown address, it stores none. isAnswered is false if
+// there was nothing to answer, which --dismiss-unknown allows.
+func (a *app) recordAnswers(ctx context.Context, e *recoverEdits, records question.Records, stop *result.Error) (isAnswered bool, _ error) {
+	f, unread, err := readFacts(ctx, records, stop)
+	if err != nil {
+		return false, err
+	}
+	all := f.All()
 	var answers []question.Answer
 	// Match each pair against the known addresses, because both an instance key and an ID may contain an equals sign.
 	for _, pair := range e.imports {
 		i := slices.IndexFunc(all, func(q question.Question) bool { return q.IsCreate && strings.HasPrefix(pair, q.Address+"=") })
 		if i < 0 || pair == all[i].Address+"=" {
-			return cmdline.Usagef("--import %q is not ADDRESS=ID with an address of the journal; nothing was changed "+
+			return false, cmdline.Usagef("--import %q is not ADDRESS=ID with an address of the journal; nothing was changed "+
 				"(after a --dismiss, use an import block)", pair)
 		}
-		answers = append(answers, question.Answer{To: all[i], Import: strings.TrimPrefix(pair, all[i].Address+"=")})
+		q := all[i]
+		id := strings.TrimPrefix(pair, q.Address+"=")
+		if len(q.Candidates) > 0 && !slices.Contains(q.Candidates, id) {
+			a.note("warning: " + pair + " names none of the question's candidates; the run's log may list more")
+		}
+		answers = append(answers, question.Answer{To: q, Import: id})
 	}
 	for _, address := range e.dismiss {
 		i := slices.IndexFunc(all, func(q question.Question) bool { return q.Address == address })
 		if i < 0 {
-			return cmp.Or(unread, cmdline.Usagef("--dismiss %q: the journal has no such address, and no update of it is on record, nor such an action; nothing was changed", address))
+			return false, cmp.Or(unread, cmdline.Usagef("--dismiss %q: the journal has no such address, and no update of it is on record, nor such an action; nothing was changed", address))
 		}
 		answers = append(answers, question.Answer{To: all[i]})
 	}
-	if err := records.Take(ctx, answers...); err != nil || !e.dismissUnknown {
-		return err
+	err = records.Take(ctx, answers...)
+	var dismissed int
+	if err == nil && e.dismissUnknown {
+		err = records.Journal.Update(ctx, func(j *journal.Journal) error {
+			dismissed = j.Dismiss(func(entry journal.Entry) bool { return entry.Status == journal.Unknown })
+			return nil
+		})
 	}
-	return records.Journal.Update(ctx, func(j *journal.Journal) error {
-		j.Dismiss(func(entry journal.Entry) bool { return entry.Status == journal.Unknown })
-		return nil
-	})
+	if err == nil {
+		a.note("Your answer is recorded, for the next apply or destroy.")
+	}
+	return len(answers)+dismissed > 0, err
 }
 
 // entryView is one row of captf state recover: an entry of the journal, an interrupted update or action, or a rescued

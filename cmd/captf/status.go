@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -56,6 +57,7 @@ func (a *app) newStatusCommand() *cobra.Command {
 		},
 		ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
+			var wrapped [][]string
 			views, err := listIn(c.Context(), a, all, func(cl *cluster) ([]statusView, error) {
 				if len(args) == 1 {
 					return cl.statusOfOne(c.Context(), args[0])
@@ -64,15 +66,28 @@ func (a *app) newStatusCommand() *cobra.Command {
 				if err != nil {
 					return nil, err
 				}
-				isListed := func(namespace, suffix string) bool {
-					return slices.ContainsFunc(views, func(v statusView) bool { return v.Namespace == namespace && v.Suffix == suffix })
+				listed := map[string]bool{}
+				for _, v := range views {
+					listed[v.Namespace+"/"+v.Suffix] = true
 				}
-				return views, cmp.Or(a.noteBareStates(c.Context(), cl, isListed), a.noteWrappedStates(c.Context(), cl, isListed))
+				// This comes first, because the note about the remaining states advises commands that show no question.
+				wrapped, err = a.wrappedRows(c.Context(), cl, out, listed)
+				isListed := func(namespace, suffix string) bool { return listed[namespace+"/"+suffix] }
+				return views, cmp.Or(err, a.noteBareStates(c.Context(), cl, isListed))
 			})
 			if err != nil {
 				return err
 			}
-			return a.print(out, views, func() error { return a.statusTable(out, views, all) })
+			return a.print(out, views, func() error {
+				if len(wrapped) == 0 {
+					return a.statusTable(out, views, all)
+				}
+				if len(views) > 0 {
+					err = a.statusTable(out, views, all)
+					fmt.Fprintln(a.streams.Out)
+				}
+				return cmp.Or(err, a.list(out, []string{"STATE UNDER WRAP", "STATUS", "NEXT"}, wrapped, ""))
+			})
 		},
 	}
 	c.Flags().BoolVarP(&all, "all-namespaces", "A", false, "list the stacks of all namespaces")

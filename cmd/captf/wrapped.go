@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -10,7 +11,6 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
-	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/stored/podlease"
 	"github.com/captf/captf-runner/internal/stored/question"
 	"github.com/captf/captf-runner/internal/text/advice"
@@ -33,39 +33,50 @@ func (b bareState) elsewhere() string {
 	return ""
 }
 
-// noteWrappedStates prints a note about each wrapped state that is interrupted or asks. isListed is as in
-// [app.noteBareStates].
-func (a *app) noteWrappedStates(ctx context.Context, cl *cluster, isListed func(namespace, suffix string) bool) error {
-	seen := map[string]bool{}
+// wrappedRows returns the second table of captf status, with a row for each wrapped state that is interrupted or asks,
+// and that no pod works on. JSON and YAML have only stacks, so for those it prints a note about each such state.
+// listed has the states that have a row already, as NAMESPACE/SUFFIX, and gets the new ones.
+func (a *app) wrappedRows(ctx context.Context, cl *cluster, out *output, listed map[string]bool) (rows [][]string, _ error) {
 	for _, label := range []string{naming.LabelJournal, approval.Label} {
 		secrets, err := cl.inventory().Secrets(ctx, label)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, secret := range secrets {
 			b := bareState{cl.in(secret.Namespace), secret.Labels[label]}
-			command := b.command("state recover")
-			if seen[command] || isListed(secret.Namespace, b.suffix) {
+			key, command := secret.Namespace+"/"+b.suffix, b.command("state recover")
+			if listed[key] {
 				continue
 			}
-			seen[command] = true
-			if location := b.interruptedAt(ctx); location != "" && !b.hasLivePod(ctx) {
+			f, _, err := readFacts(ctx, b.records(), nil)
+			location := cmp.Or(locationOf(f), b.elsewhere())
+			// A journal that cannot be read counts as an interruption, because it would not exist after an undisturbed run.
+			if location == "" || err == nil && !isUnsettled(f) || b.hasLivePod(ctx) {
+				continue
+			}
+			if out.format != "" {
 				a.note("note: a run under wrap was interrupted, or asks a question (" + location + "): `" + command + "`")
 			}
+			status := "interrupted"
+			if slices.ContainsFunc(f.All(), func(q question.Question) bool { return q.Blocks }) {
+				status = "needs an answer"
+			} else if f.StopHasAnswer() {
+				status, command = "answered", "run the Job again, or look first: "+command
+			}
+			rows = append(rows, []string{location, status, command})
+			listed[key] = true
 		}
 	}
-	return nil
+	return rows, nil
 }
 
-// interruptedAt returns the location of a wrapped state that is interrupted or asks, and otherwise "". A journal that
-// cannot be read counts as an interruption, because it would not exist after an undisturbed run.
-func (b bareState) interruptedAt(ctx context.Context) string {
-	j, err := b.cl.Journal(b.suffix).Read(ctx)
-	ledger, _ := store.Store{Secrets: b.cl.Secrets}.Approvals(b.suffix).Read(ctx)
-	if j.Pending() || ledger.Unjudged() || cmp.Or(j.Error, ledger.Error) != nil || err != nil {
-		return cmp.Or(j.Location, ledger.Location, b.elsewhere())
-	}
-	return ""
+// locationOf returns the location that a run under wrap has stored. It returns "" for any other state.
+func locationOf(f question.Facts) string { return cmp.Or(f.Journal.Location, f.Approvals.Location) }
+
+// isUnsettled reports whether a run has been interrupted or has asked, and the next run has yet to deal with that. The
+// error alone does not show that, because the note of a saved plan keeps it after the last answer.
+func isUnsettled(f question.Facts) bool {
+	return f.Journal.Pending() || f.Approvals.Unjudged() || f.Error != nil && len(f.All()) > 0
 }
 
 // hasLivePod reports whether a pod is known to work on the state. One that does so in an init container is Pending.

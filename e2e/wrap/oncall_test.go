@@ -50,13 +50,73 @@ func (s *site) adviceFor(key, pattern string) string {
 		return found[1]
 	}
 	s.check(s.client.CoreV1().Pods(s.namespace).DeleteCollection(s.Context(), metav1.DeleteOptions{}, metav1.ListOptions{}))
-	return find(find("captf status", "key "+key+"\\): `(.*)`"), pattern)
+	return find(find("captf status", "key "+key+" +(?:needs an answer|interrupted) +(captf .*)"), pattern)
 }
 
-func (s *site) wantNoNote() {
+func (s *site) wantNoRow() {
 	s.Helper()
-	if said := s.captf("captf status"); strings.Contains(said, "note:") {
+	if said := s.captf("captf status"); strings.Contains(said, "state recover") {
 		s.Errorf("captf status says:\n%s", said)
+	}
+}
+
+// settles gives a state's last answer.
+func (s *site) settles(command string) {
+	s.Helper()
+	if said := s.captf(command); !strings.Contains(said, "No question is open. Run the Job again") || strings.Contains(said, "does not exist") {
+		s.Errorf("%s says:\n%s", command, said)
+	}
+}
+
+// The object of a rejected candidate keeps its name, so the test takes both ways out that the question names.
+func TestOnCallRejects(t *testing.T) {
+	const claim = `
+resource "kubernetes_persistent_volume_claim_v1" "data" {
+  metadata {
+    name      = %q
+    namespace = %q
+  }
+  spec {
+    access_modes = ["ReadWriteOnce"]
+    resources { requests = { storage = "1Gi" } }
+  }
+  wait_until_bound = %t
+}
+variable "content" {}
+`
+	for _, way := range []string{"choose another", "add an import block"} {
+		t.Run(way, func(t *testing.T) {
+			t.Parallel()
+			s, script := newSite(t, tools.AnyRuntime(t), scriptRepo("s3", "")), opening("s3")+"$TF apply -auto-approve -var-file=prod.tfvars"
+			s.repo["app/main.tf"] = fmt.Sprintf(claim, "data", s.namespace, true)
+			s.useMirror(tools.Providers(t))
+			s.grant("claims", claimRights)
+			s.flags = []string{"--receipts=false", "--search-delay=1ms"}
+			killed := s.start(script)
+			killed.awaitClaim("data")
+			killed.awaitJournal(restsAt("kubernetes_persistent_volume_claim_v1.data"))
+			killed.kill()
+			s.bindClaim("data")
+			s.run(4, script).says(way)
+			suffix := regexp.MustCompile(`--suffix \S+`).FindString(s.captf("captf status"))
+			if said := s.captf("captf doctor " + suffix + " || true"); !strings.Contains(said, "first run `captf state recover "+suffix) {
+				t.Errorf("the doctor says:\n%s", said)
+			}
+			s.settles(s.adviceFor("app", `(?s)the killed run began creating .*, and was last seen at .*`+way+`[^\n]*: (captf [^\n]*--dismiss [^\n]*)`))
+			s.wantNoRow()
+			s.run(1, script).says("already exists")
+			if way == "choose another" {
+				s.repo["app/main.tf"] = fmt.Sprintf(claim, "other", s.namespace, false)
+			} else {
+				s.repo["app/main.tf"] += fmt.Sprintf("import {\n  to = kubernetes_persistent_volume_claim_v1.data\n  id = %q\n}\n", s.namespace+"/data")
+			}
+			s.run(0, script).isProtected()
+			rejected, err := s.client.CoreV1().PersistentVolumeClaims(s.namespace).Get(t.Context(), "data", metav1.GetOptions{})
+			if s.check(err); rejected.DeletionTimestamp != nil {
+				t.Error("the rejected claim is being deleted")
+			}
+			s.wantNoRow()
+		})
 	}
 }
 
@@ -88,17 +148,20 @@ resource "kubernetes_persistent_volume_claim_v1" "data" {
 				return strings.Contains(j.Location, unit) && harness.RestsAt(j, "kubernetes_persistent_volume_claim_v1.data")
 			})
 		}
-		s.wantNoNote() // the pod lives
+		s.wantNoRow() // the pod lives
 		killed.kill()
 		for _, unit := range units {
 			s.bindClaim(unit)
 		}
 		s.startCommand(terragruntApply...).ends(4)
 		for _, unit := range units {
-			s.captf(s.adviceFor(unit+"/state", "accept .*/"+unit+": (captf .*)"))
+			s.settles(s.adviceFor(unit+"/state", "accept .*/"+unit+": (captf .*)"))
+		}
+		if said := s.captf("captf status"); strings.Count(said, "answered  run the Job again") != len(units) {
+			t.Errorf("captf status says:\n%s", said)
 		}
 		s.startCommand(terragruntApply...).ends(0).isProtected()
-		s.wantNoNote()
+		s.wantNoRow()
 		s.wantNothingLeft()
 	})
 }
@@ -141,7 +204,7 @@ resource "helm_release" "shop" {
 			s.run(4, script)
 			s.captf(tools.Bin(t, "helm") + s.adviceFor("app", "`helm( rollback [^`]*)`; then run the Job again"))
 			s.run(0, script).isProtected()
-			s.wantNoNote()
+			s.wantNoRow()
 			if hasRecord() {
 				t.Error("the record of the upgrade is left")
 			}
