@@ -23,15 +23,15 @@ var arrows = map[string][]string{
 	"state":        {"internal/state/envelope", "internal/text/jsonscan", "naming", "result"},
 	"metrics":      {"internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "lease", "naming", "result", "state"},
 	"state/chunks": {"event", "internal/state/trust", "internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "lock", "naming", "result", "state", "internal/kube/page"},
-	"state/backup": {"event", "internal/state/trust", "internal/stored/forgotten", "internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/text/shell", "lock", "naming", "result", "state", "state/chunks",
+	"state/backup": {"event", "internal/state/trust", "internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/text/shell", "lock", "naming", "result", "state", "state/chunks",
 		"internal/kube/page", "internal/kube/secret", "internal/kube/secret/core", "internal/state/copies", "internal/state/copies/clientgo"},
 	"launch": {"event", "internal/kube/absent", "internal/state/address", "internal/state/effect", "internal/stored/approval", "internal/files/atomicfile", "internal/stored/attachment", "internal/stored/cause", "internal/state/envelope", "internal/options/gitsource", "internal/stored/history", "internal/stored/history/record", "internal/stored/history/store", "internal/stored/jobmark", "internal/stored/original", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/stored/ownoutputs", "internal/options/passenv", "internal/text/plural",
-		"internal/options/runflag", "internal/text/shell", "internal/options/statecmd", "internal/state/trust", "internal/state/preflight", "internal/state/twin", "internal/state/tfstate", "internal/text/stackname", "internal/kube/upsert", "internal/kube/parts", "internal/kube/podstart", "internal/stored/forgotten", "internal/stored/rootslot", "internal/stored/requirement", "internal/stored/podlease", "internal/state/stacklock", "journal",
+		"internal/options/runflag", "internal/text/shell", "internal/options/statecmd", "internal/state/trust", "internal/state/preflight", "internal/state/tfstate", "internal/kube/upsert", "internal/kube/parts", "internal/kube/podstart", "internal/stored/rootslot", "internal/stored/requirement", "internal/stored/podlease", "internal/state/stacklock", "journal",
 		"launch/internal/events", "launch/internal/jobspec", "launch/internal/label", "launch/internal/orphan", "launch/internal/reader", "launch/internal/rootstore",
 		"launch/internal/slots", "launch/internal/vars", "internal/stored/question", "internal/stored/swap", "internal/stored/handover", "internal/text/advice",
 		"lease", "lock", "naming", "result", "review", "state", "state/backup", "state/chunks",
 		"internal/kube/page", "internal/kube/secret", "internal/kube/secret/core", "internal/state/copies", "internal/state/copies/clientgo"},
-	"kube":    {"internal/kube/viaproxy", "internal/text/incurable", "internal/text/lazyregexp"},
+	"kube":    {"internal/kube/viaproxy", "internal/text/diagnostic", "internal/text/lazyregexp"},
 	"explain": {"internal/state/address", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/text/plural", "internal/text/table", "naming", "redact", "result", "state"},
 }
 

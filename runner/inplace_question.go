@@ -48,6 +48,6 @@ func (p *inPlace) storeQuestion(ctx context.Context, e *result.Error) {
 		p.operation.Resumption.EditCutOff(ctx, func(l *approval.Ledger) { l.Error = e }),
 	)
 	if err != nil {
-		p.steps.Console.Warn("`captf state recover` may show an outdated question, or none", "error", err)
+		p.steps.Console.Warn("`"+p.steps.Hints.Recover+"` may show an outdated question, or none", "error", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/preparing/source"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/sandbox"
 	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/naming"
@@ -50,7 +51,9 @@ func (s *setup) prepareJob(ctx context.Context) (err error) {
 		return err
 	}
 	if s.profile.takesTurns {
-		if err := s.standalone.FindPod(ctx); err != nil {
+		if err := s.standalone.FindPod(ctx); failure.ReasonOf(err) == result.ReasonUsage {
+			return failure.Usagef("--unlock-stale cannot work here: %w; change that, or give --unlock-stale=false", err)
+		} else if err != nil {
 			return err
 		}
 	}

@@ -9,8 +9,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/internal/state/tfstate"
-	"github.com/captf/captf-runner/internal/stored/forgotten"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/rootslot"
 	"github.com/captf/captf-runner/internal/test/fakeapi"
@@ -42,7 +42,7 @@ func TestLostStateIsNotMadeAgain(t *testing.T) {
 	}
 
 	marks := r.Objects["secrets/"+naming.BackupSecret(r.suffix, 1, 0)].Annotations
-	marks[forgotten.Annotation], marks[forgotten.At] = "true", "2026-01-02T03:04:05Z"
+	marks[copies.Forgotten], marks[copies.ForgottenAt] = "true", "2026-01-02T03:04:05Z"
 	r.ends(reachedInit)
 	if !strings.Contains(r.log.String(), "was forgotten at 2026-01-02") {
 		t.Errorf("the log does not say that the name was forgotten:\n%s", &r.log)

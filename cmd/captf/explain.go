@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/captf/captf-runner/internal/cli/abandon"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/explain"
 	"github.com/captf/captf-runner/runner/naming"
@@ -26,7 +25,7 @@ address of a state on a state server (http://HOST:PORT/states/NAME; credentials 
 STATESRV_PASSWORD, or TF_HTTP_USERNAME and TF_HTTP_PASSWORD). Write ./KIND/NAME for a file whose name looks like a stack.`,
 		Args: flags.args, ValidArgsFunction: a.completeSource(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			d, err := abandon.OnCancel(c.Context(), func() (*explain.Document, error) { return a.explain(c, flags, args) })
+			d, err := cmdline.UnlessCancelled(c.Context(), func() (*explain.Document, error) { return a.explain(c, flags, args) })
 			if err != nil {
 				return err
 			}
@@ -85,7 +84,7 @@ the first SOURCE, and the name of a state's Secret can stand for STACK, as in tf
 		Args: func(c *cobra.Command, args []string) error { return twoSources(c, sources(args)) }, ValidArgsFunction: a.completeSource(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			args = sources(args)
-			d, err := abandon.OnCancel(c.Context(), func() (*explain.Difference, error) { return a.diff(c, first, args[0], args[1]) })
+			d, err := cmdline.UnlessCancelled(c.Context(), func() (*explain.Difference, error) { return a.diff(c, first, args[0], args[1]) })
 			if err != nil {
 				return err
 			}

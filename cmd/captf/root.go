@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
-	"github.com/captf/captf-runner/internal/cli/nonempty"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch/cli"
 )
@@ -58,7 +57,7 @@ Exit codes: 0 done, 1 failed, refused, missing or not as it should be, 2 usage; 
 			return a.unknown(c, args)
 		},
 		// Refuse empty flag values. The command launch replaces this hook with its own, and does that check itself.
-		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return nonempty.Check(c.Flags()) },
+		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return cmdline.CheckNotEmpty(c.Flags()) },
 	}
 	root.SetIn(a.streams.In)
 	root.SetOut(a.streams.Out)

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/captf/captf-runner/internal/stored/forgotten"
+	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/runner/journal"
@@ -119,7 +119,7 @@ func TestDeletionRestoresNoForgottenState(t *testing.T) {
 	m := applied(t)
 	m.collectState()
 	for _, name := range m.secrets(naming.LabelBackup) {
-		patch := `{"metadata":{"annotations":{"` + forgotten.Annotation + `":"true"}}}`
+		patch := `{"metadata":{"annotations":{"` + copies.Forgotten + `":"true"}}}`
 		_, err := m.launcher.Clients.Secrets.Patch(t.Context(), name, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
 		m.must(err)
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/captf/captf-runner/internal/kube/secret"
 	"github.com/captf/captf-runner/internal/kube/secret/core"
 	"github.com/captf/captf-runner/internal/state/preflight"
-	"github.com/captf/captf-runner/internal/state/twin"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/event"
 	"github.com/captf/captf-runner/runner/naming"
@@ -47,7 +46,7 @@ func (p *pass) passesPreflight(ctx context.Context, o Order) (bool, error) {
 func (p *pass) gatherFacts(ctx context.Context, run preflight.Run) (f preflight.Facts, err error) {
 	suffix := naming.Suffix(p.id)
 	if run.Needs(preflight.SharedObjects) && p.seen.State.resources() > 0 {
-		f.Twin, err = twin.Find(ctx, core.Each(p.Launcher.Clients.Secrets), suffix)
+		f.Twin, err = preflight.FindTwin(ctx, core.Each(p.Launcher.Clients.Secrets), suffix)
 		return f, err
 	}
 	if !run.Needs(preflight.ForgottenName) || !p.seen.State.empty() {

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/captf/captf-runner/internal/stored/forgotten"
+	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -45,7 +45,7 @@ func TestControllerWarnsOfAForgottenName(t *testing.T) {
 	m.collectState()
 	m.deleteJobs()
 	for _, name := range m.secrets(naming.LabelBackup) {
-		patch := `{"metadata":{"annotations":{"` + forgotten.Annotation + `":"true","` + forgotten.At + `":"2100-01-01T00:00:00Z"}}}`
+		patch := `{"metadata":{"annotations":{"` + copies.Forgotten + `":"true","` + copies.ForgottenAt + `":"2100-01-01T00:00:00Z"}}}`
 		_, err := m.launcher.Clients.Secrets.Patch(t.Context(), name, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
 		m.must(err)
 	}

@@ -76,8 +76,8 @@ func (o Object) String() string {
 // Validate returns an error for the first invalid field: an unknown kind, a namespace that is not a
 // DNS label, a name that is not a DNS subdomain, or a cluster that is not a label value.
 //
-// The functions of this package that return an error call Validate. Those that do not return one
-// expect a valid object.
+// [Labels], [BackendConfig] and [JobName] call it. The other functions that take an object expect a
+// valid one.
 func (o Object) Validate() error {
 	if _, err := ParseKind(string(o.Kind)); err != nil {
 		return fmt.Errorf("object %s: %w", o, err)

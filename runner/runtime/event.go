@@ -92,7 +92,7 @@ const (
 	applyComplete    = "apply_complete"
 	applyErrored     = "apply_errored"
 	changeSummary    = "change_summary"
-	diagnostic       = "diagnostic"
+	diagnosticLine   = "diagnostic"
 	plannedChange    = "planned_change"
 	refreshStart     = "refresh_start"
 	resourceDrift    = "resource_drift"
@@ -235,7 +235,7 @@ func startOfEvent(start []byte) Event {
 	case strings.HasPrefix(e.Message, "Outputs: "):
 		e.Type = "outputs"
 	case e.Level == "error":
-		e.Type = diagnostic
+		e.Type = diagnosticLine
 		e.Diagnostic = &tfjson.Diagnostic{Severity: tfjson.DiagnosticSeverityError, Summary: strings.TrimPrefix(e.Message, "Error: ")}
 	}
 	return e

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/captf/captf-runner/internal/options/gitsource"
-	"github.com/captf/captf-runner/internal/text/incurable"
+	"github.com/captf/captf-runner/internal/text/diagnostic"
 )
 
 // Failure is the class of a failed step. The values are those reasons of an error in the result
@@ -108,7 +108,7 @@ var permanent = printed(`(?is)checksum|does not match any of the|provider regist
 func Classify(exit Exit, output *Output, fetches bool) Failure {
 	class := classifyByText(exit, output, fetches)
 	advisesWaiting := class == FailureRegistry || class == FailureBackend
-	if advisesWaiting && len(output.Changes) == 0 && incurable.Advice(output.everything(fromRuntime)) != "" {
+	if advisesWaiting && len(output.Changes) == 0 && diagnostic.SetupAdvice(output.everything(fromRuntime)) != "" {
 		return FailureConfig
 	}
 	return class

@@ -85,7 +85,7 @@ func (r *readable) enter(next section) {
 		if d.Severity == tfjson.DiagnosticSeverityWarning {
 			level = "warn"
 		}
-		r.event(Event{Type: diagnostic, Level: level, Diagnostic: d})
+		r.event(Event{Type: diagnosticLine, Level: level, Diagnostic: d})
 	}
 	r.section, r.lines, r.size = next, nil, 0
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/captf/captf-runner/internal/kube/secret/core"
 	"github.com/captf/captf-runner/internal/state/preflight"
-	"github.com/captf/captf-runner/internal/state/twin"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state/chunks"
@@ -43,8 +42,8 @@ func (n Namespace) ForgottenWarning(ctx context.Context, o naming.Object) (warni
 	return f.Describe(o), f.At, err
 }
 
-func (n Namespace) twinOf(ctx context.Context, o naming.Object) (*twin.Twin, error) {
-	return twin.Find(ctx, core.Each(n.Client.CoreV1().Secrets(n.Name)), naming.Suffix(o))
+func (n Namespace) twinOf(ctx context.Context, o naming.Object) (*preflight.Twin, error) {
+	return preflight.FindTwin(ctx, core.Each(n.Client.CoreV1().Secrets(n.Name)), naming.Suffix(o))
 }
 
 func (n Namespace) forgotten(ctx context.Context, o naming.Object) (f preflight.Forgotten, _ error) {

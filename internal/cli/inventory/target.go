@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
-	"github.com/captf/captf-runner/internal/text/stackname"
+	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -55,7 +55,7 @@ func ParseTarget(arg string) (Target, error) {
 func ParseKind(text string) (naming.Kind, bool) {
 	for _, k := range naming.Kinds() {
 		name := strings.ToLower(string(k))
-		if slices.Contains([]string{name, name + "s", k.Short(), stackname.Kind(k)}, strings.ToLower(text)) {
+		if slices.Contains([]string{name, name + "s", k.Short(), preflight.KindName(k)}, strings.ToLower(text)) {
 			return k, true
 		}
 	}
@@ -89,7 +89,7 @@ func suffixOf(name string) (string, bool) {
 
 // Name returns the full name of a stack, such as tc/prod, as JSON output shows it. [ParseTarget] reads it back with its
 // kind.
-func Name(o naming.Object) string { return stackname.Full(o) }
+func Name(o naming.Object) string { return preflight.StackName(o) }
 
 // PlainNames returns a function that gives the name by which a person knows one of these stacks. That is the name
 // alone, with three exceptions that get KIND/NAME: a name that several kinds have, a name that looks like that of a

@@ -13,7 +13,7 @@ import (
 	"net/url"
 	"sync/atomic"
 
-	"github.com/captf/captf-runner/internal/text/incurable"
+	"github.com/captf/captf-runner/internal/text/diagnostic"
 )
 
 // Error is the error of a request that has not got through its proxy.
@@ -35,7 +35,7 @@ func (e *Error) Unwrap() error { return e.cause }
 
 // Refused reports whether a rule of the proxy forbids the request, so that waiting cannot help.
 func (e *Error) Refused() bool {
-	return incurable.IsProxyRefusal(e.cause.Error())
+	return diagnostic.IsProxyRefusal(e.cause.Error())
 }
 
 // Explain returns a wrapper for rest.Config.Wrap that turns a failure at the proxy into an [*Error]. Pass

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/kube/secret"
-	"github.com/captf/captf-runner/internal/stored/forgotten"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -152,7 +151,7 @@ func parse(suffix string, stored *secret.Secret) (p piece, ok bool) {
 	}
 	a := stored.Annotations
 	s.Empty, s.Cluster = a[naming.AnnotationEmpty] == "true", stored.Labels[naming.LabelCluster]
-	s.Forgotten = a[forgotten.Annotation] == "true"
+	s.Forgotten = a[Forgotten] == "true"
 	s.Name, _ = naming.CutPart(stored.Name)
 	s.Lineage, s.Digest = a[naming.AnnotationLineage], a[naming.AnnotationDigest]
 	s.supersededBy, s.InputsHash = a[naming.AnnotationSupersededBy], a[state.AnnotationInputsHash]

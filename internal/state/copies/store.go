@@ -10,7 +10,6 @@ import (
 
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/kube/secret"
-	"github.com/captf/captf-runner/internal/stored/forgotten"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -96,7 +95,7 @@ func (s Store) MarkEmpty(ctx context.Context, set Set) error {
 // left on it.
 func (s Store) Renew(ctx context.Context, set Set) error {
 	if set.Forgotten {
-		if err := s.annotate(ctx, set, forgotten.Annotation, "false"); err != nil {
+		if err := s.annotate(ctx, set, Forgotten, "false"); err != nil {
 			return err
 		}
 	}

@@ -9,7 +9,6 @@ package preflight
 import (
 	"slices"
 
-	"github.com/captf/captf-runner/internal/state/twin"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -46,7 +45,7 @@ type Facts struct {
 	// Lost is the error of copies.Store.CheckMissing or CheckReplaced, if it says that the state is lost or replaced.
 	// It is never an error of the API server.
 	Lost      error
-	Twin      *twin.Twin
+	Twin      *Twin
 	Custody   Custody
 	Forgotten Forgotten
 	// Unclaimed is true if the stack has only the empty state that a terraform_remote_state data source creates when it

@@ -8,7 +8,6 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/state/twin"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/rootslot"
 	"github.com/captf/captf-runner/runner/naming"
@@ -18,7 +17,7 @@ import (
 var (
 	prod     = naming.Object{Kind: naming.Cluster, Namespace: "ns", Name: "prod"}
 	byHand   = []metav1.ObjectMeta{{Annotations: map[string]string{rootslot.Annotation: `{"byHand":true}`}}}
-	withTwin = Facts{Twin: &twin.Twin{Shared: "a.b"}}
+	withTwin = Facts{Twin: &Twin{Shared: "a.b"}}
 )
 
 // cell is what a rule does for one starter. It has words of its refusal or of its warning, or else why it is exempt.

@@ -7,10 +7,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/state/twin"
-	"github.com/captf/captf-runner/internal/stored/forgotten"
+	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/internal/stored/history"
-	"github.com/captf/captf-runner/internal/text/stackname"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -42,12 +40,12 @@ func checkTwin(r Run, f Facts) (string, bool) {
 
 // DescribeTwin returns the message for the stack o, which shares resources with another state. It says why the stack
 // must not be destroyed, and how to separate the two states.
-func DescribeTwin(o naming.Object, other twin.Twin, captf string) string {
+func DescribeTwin(o naming.Object, other Twin, captf string) string {
 	name, target := other.Names()
 	return fmt.Sprintf("%[1]s and %[2]s both manage %[3]s, so a destroy of one takes the objects of the other: "+
 		"forget the one that is no longer used, with `%[4]s state forget %[1]s -n %[5]s` or `%[4]s state forget %[6]s -n %[5]s`; "+
 		"if both are in use, remove the shared resources from one with state rm",
-		stackname.Full(o), name, other.Shared, captf, o.Namespace, target)
+		StackName(o), name, other.Shared, captf, o.Namespace, target)
 }
 
 // Forgotten says whether captf state forget has removed a stack's state, and whether the stack was used again since.
@@ -65,10 +63,10 @@ type Forgotten struct {
 // Note updates At from the annotations of one of the stack's backups, so that At is the latest time at which the state
 // was forgotten. Call it for each backup.
 func (f *Forgotten) Note(backup metav1.ObjectMeta) {
-	if backup.Annotations[forgotten.Annotation] != "true" {
+	if backup.Annotations[copies.Forgotten] != "true" {
 		return
 	}
-	at, err := time.Parse(time.RFC3339, backup.Annotations[forgotten.At])
+	at, err := time.Parse(time.RFC3339, backup.Annotations[copies.ForgottenAt])
 	if err != nil { // An earlier release has marked the backup, without a time.
 		at = backup.CreationTimestamp.Time
 	}
@@ -89,7 +87,7 @@ func (f Forgotten) Describe(o naming.Object) string {
 		preposition = "after"
 	}
 	return fmt.Sprintf("the state of %s was forgotten %s %s, and its resources were left as they are: without that state, an apply creates everything again",
-		stackname.Full(o), preposition, f.At.UTC().Format(time.DateTime+"Z"))
+		StackName(o), preposition, f.At.UTC().Format(time.DateTime+"Z"))
 }
 
 func checkForgotten(r Run, f Facts) (string, bool) { return f.Forgotten.Describe(r.Stack), false }

@@ -25,6 +25,9 @@ const ListRights = "the provider needs the rights to list these kinds and custom
 // Undeclared is the reason for a question with [cause.Object.Undeclared].
 const Undeclared = "the root module lacks this address: first run the operation recover with the killed run's root module and variables, or put it back for one run"
 
+// UndeclaredUnderWrap is [Undeclared] for a script, which has no operation recover.
+const UndeclaredUnderWrap = "the root module lacks this address: first run a plan with -out on the killed run's root module and variables, or put it back for one run"
+
 // Rejection says what follows if a person rejects a candidate. It must not advise a delete, because the object is then
 // somebody else's.
 const Rejection = "a rejection is final, and leaves the object alone; " +

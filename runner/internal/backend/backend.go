@@ -74,6 +74,8 @@ type State struct {
 	Verdict   error      // a *failure.Error if a runtime would erase, misread or miss the state
 	Secret    string     // the namespace and name of the state's first Secret
 	Chunks    int
+	// Unreadable is true if the Secrets do not form a state. Verdict then names no way out, since that depends on the run.
+	Unreadable bool
 }
 
 // Secrets is implemented by a backend whose state is in Kubernetes Secrets. The runner can copy and overwrite those

@@ -41,7 +41,7 @@ func (w *worklist) lastOutcome(a *attempt, accepted *receipt) outcome {
 	case a.keepsStoredObject():
 		return outcome{kind: madeAgain}
 	case a.is(imported) && a.outcome.object.undeletable != "":
-		return askAboutUndeletable(a.address, a.outcome.object)
+		return askAboutUndeletable(a.outcome.object)
 	case a.is(madeAgain), a.outcome.cause == secretLost, accepted == nil && !a.open():
 		return a.outcome
 	case accepted != nil && ambiguity != "":

@@ -75,7 +75,7 @@ func judgeSaved(run journal.Run, e journal.Entry, state tfstate.File) (outcome, 
 		why := "the state has it without its " + e.LostSecret + ", which is enough for a destroy, but an apply would pass on null in place of that secret"
 		return question(secretLost, why).about(provenObject{importID: cmp.Or(e.ImportID, id), lostSecret: e.LostSecret}), true
 	case e.Undeletable != "":
-		return askAboutUndeletable(e.Address, provenObject{undeletable: e.Undeletable}), state.Tainted(e.Address)
+		return askAboutUndeletable(provenObject{undeletable: e.Undeletable}), state.Tainted(e.Address)
 	case e.Status != journal.Started:
 		return outcome{}, false
 	case e.Stopped && mayBeCutOff:

@@ -11,7 +11,8 @@ import (
 type outcome struct {
 	kind outcomeKind
 	// why says, for people, why the object is not imported.
-	why string
+	why  string
+	verb string // of the command for the address that follows why, if any; its form depends on the run
 
 	givenUp    bool          // for unknown: no later run looks for the object
 	deferred   bool          // for unknown: a run can look for the object once a question about a dependency is answered
@@ -63,6 +64,11 @@ type provenObject struct {
 
 func question(cause questionCause, why string) outcome {
 	return outcome{kind: asked, cause: cause, why: why}
+}
+
+// askToRun returns a question about a half-made object that ends with a command, such as untaint.
+func askToRun(why, verb string) outcome {
+	return outcome{kind: asked, cause: halfMade, why: why, verb: verb}
 }
 
 func (o outcome) about(object provenObject) outcome {

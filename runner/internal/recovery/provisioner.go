@@ -8,7 +8,6 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
-	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
 // unprovisioned is an object that Terraform has saved as complete while its provisioners were still running. That
@@ -23,20 +22,20 @@ type unprovisioned struct {
 // Terraform actions too, because the journal has one mark for provisioners and actions.
 const provisionersOpen = "a provisioner or an action of it has not succeeded"
 
-func askIfFinished(at string) outcome {
-	return question(halfMade, provisionersOpen+" in that run, and somebody may have finished or replaced the object since: "+
-		"to replace it and run that again, run "+failure.TaintCommand(at))
+func askIfFinished() outcome {
+	return askToRun(provisionersOpen+" in that run, and somebody may have finished or replaced the object since: "+
+		"to replace it and run that again, run ", "taint")
 }
 
 // judge decides whether the object gets a taint, or a person is asked. The argument stored has the object's attributes
 // in the state. isUntouched is true if nobody can have written the state since the object's run died.
 func (u *unprovisioned) judge(stored object.Attributes, isUntouched, isTainted bool) outcome {
 	if !isUntouched && !isTainted {
-		return askIfFinished(u.address)
+		return askIfFinished()
 	}
 	made := provenObject{found: true, tainted: true, undeletable: u.undeletable(provisionersOpen, stored)}
 	if made.undeletable != "" {
-		return askAboutUndeletable(u.address, made)
+		return askAboutUndeletable(made)
 	}
 	return outcome{kind: imported, object: made}
 }

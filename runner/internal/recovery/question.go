@@ -32,7 +32,8 @@ func (r *Recovery) blocked(j journal.Journal, stuck []finding) error {
 		stuck = slices.DeleteFunc(stuck, func(f finding) bool { return f.outcome.deferred })
 	}
 	summary := summaryOf(stuck)
-	f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("%s; answer with `%s`, as shown above and in the result", summary, r.Command()))
+	f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("%s; answer with `%s`, %s", summary, r.Command(),
+		r.Steps.Hints.Either("as shown above and in the result", "as shown above"))) // launchers know the first words
 	var notes []string
 	var unknown []finding // the findings for which --on-unknown has stopped the run; they all have the same answers
 	var named []string
@@ -180,12 +181,15 @@ func (r *Recovery) whyStuck(f finding) string {
 
 // reasonOf says why a finding stops the run.
 func (r *Recovery) reasonOf(f finding) string {
-	why := failure.WithoutMasked(f.outcome.why, f.address, r.Steps.Console.Secrets.String)
+	why := f.outcome.why
+	if f.outcome.verb != "" {
+		why += r.Steps.Hints.StateCommand(f.outcome.verb, f.address, r.Steps.Console.Secrets.String)
+	}
 	switch {
 	case r.cannotImport(f):
 		return "its provider cannot import this type"
 	case r.isUndeclared(f):
-		return advice.Undeclared
+		return r.Steps.Hints.Either(advice.Undeclared, advice.UndeclaredUnderWrap)
 	case !f.is(asked) && !r.StopOnUnknown && (r.StopOnCutOff || r.StopOnSought):
 		why = "its create was interrupted, and may have left an object"
 	case !f.is(asked):

@@ -137,7 +137,16 @@ func (r *Recovery) NameJournal(flags ...string) {
 
 // Command returns the command with which a person edits the journal. The flags are quoted already.
 func (r *Recovery) Command(flags ...string) string {
-	return r.Steps.Console.Command(strings.Join(append([]string{r.command}, flags...), " "))
+	return r.unlessMasked(strings.Join(append([]string{r.command}, flags...), " "))
+}
+
+// unlessMasked returns a command for use in advice. If masking would hide a part of it, so that it could not be run, it
+// returns the command that shows it instead.
+func (r *Recovery) unlessMasked(command string) string {
+	if r.Steps.Console.Secrets.String(command) != command {
+		return r.Steps.Hints.Explain() + "  # this log would mask a value in the command itself"
+	}
+	return command
 }
 
 // Recover has to be called before the first command that relies on the state. It pushes the states that earlier runs

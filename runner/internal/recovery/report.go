@@ -78,7 +78,8 @@ func (r *Recovery) report(found []finding, changes bool, questions []finding) {
 			con.Warn(text, "resources", strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 		}
 	}
-	warn("only a new create can finish these, so they are tainted, and an apply replaces them; to keep one as it is, run the command untaint with exec", func(f finding) bool { return f.outcome.object.tainted })
+	warn("only a new create can finish these, so they are tainted, and an apply replaces them; to keep one as it is, run "+
+		r.Steps.Hints.Either("the command untaint with exec", r.Steps.Hints.Program+" untaint"), func(f finding) bool { return f.outcome.object.tainted })
 	warn("the creates of these were interrupted, so they may be unfinished; an apply corrects what its plan shows, and --replace makes one anew", func(f finding) bool { return f.outcome.object.unfinished })
 	missing := addresses(r.worklist.attempts, func(c *attempt) bool { return c.is(absent) })
 	if len(missing) > 0 {
@@ -95,14 +96,14 @@ func (r *Recovery) report(found []finding, changes bool, questions []finding) {
 	}
 	say(result.FateRemade, slog.LevelWarn, "Recovered", "these lived only in a state that an earlier run did not save, so an apply makes new ones")
 	say(result.FateNotBegun, slog.LevelInfo, "Recovered", "an earlier run had planned to create these, and was not seen to begin")
-	say(result.FatePending, slog.LevelWarn, "RecoveryPending", "an earlier run has created these, and the state lacks them or has them tainted until an apply, a destroy or the operation recover has run; until then no plan shows what an apply would do")
+	say(result.FatePending, slog.LevelWarn, "RecoveryPending", "an earlier run has created these, and the state lacks them or has them tainted until a run has recovered them, as an apply or a destroy does; until then no plan shows what an apply would do")
 	byHand := "; look for them, then import or dismiss them with `" + r.Command() + "`"
 	next := "an apply creates them again" + byHand
 	switch {
 	case !changes && len(r.worklist.attempts) > 0:
 		next = "the recovery could not settle it" + byHand
 	case r.due:
-		next = "the next apply, destroy or recover looks for them; `" + r.Command() + "` lists them"
+		next = "the next apply or destroy looks for them; `" + r.Command() + "` lists them"
 	case len(r.worklist.attempts) == 0 && slices.ContainsFunc(found, finding.inSearch):
 		next = "an apply creates them again unless its search finds them" + byHand
 	}

@@ -44,7 +44,7 @@ func (r *Recovery) judgeKept(state tfstate.File) {
 		switch {
 		case !a.keepsStoredObject() || r.Destroys || state.Tainted(a.address):
 		case a.entry.Provisioning:
-			next := askIfFinished(a.address)
+			next := askIfFinished()
 			next.askedOnce = !r.Waits.KeepAsking
 			a.become(next)
 		default:

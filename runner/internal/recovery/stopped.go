@@ -9,7 +9,6 @@ import (
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
-	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -47,10 +46,10 @@ func (s *stoppedCreate) conclude(p importPlan) {
 	change := p.changes[s.address]
 	switch {
 	case p.hides(s):
-		s.become(question(halfMade, "a stop has left it tainted, and the plan that would show whether it is complete has failed: "+
-			"correct that and run again, or keep the object with exec untaint; after --import or --dismiss an apply replaces it"))
+		s.become(askToRun("a stop has left it tainted, and the plan that would show whether it is complete has failed: "+
+			"correct that and run again; after --import or --dismiss an apply replaces it, and to keep it as it is, run ", "untaint"))
 	case !s.isProven(p) && s.neverDestroyed:
-		s.become(askAboutUndeletable(s.address, provenObject{undeletable: s.undeletable("a stop has left it tainted", nil)}))
+		s.become(askAboutUndeletable(provenObject{undeletable: s.undeletable("a stop has left it tainted", nil)}))
 	case !s.isProven(p) || len(change.After)+len(change.Unknown) == 0:
 		s.become(outcome{kind: madeAgain}) // it is an ordinary tainted object, or the root no longer wants it
 	default:
@@ -71,7 +70,7 @@ func (s *stoppedCreate) judgeProven(change object.Change, status provider.Status
 	made := provenObject{found: true, tainted: defect != "", undeletable: s.undeletable(defect, change.Before)}
 	switch {
 	case made.undeletable != "":
-		return askAboutUndeletable(s.address, made)
+		return askAboutUndeletable(made)
 	case !s.endangersPredecessor(change, status):
 		made.unfinished = !made.tainted
 	case s.toBeDestroyed:
@@ -79,7 +78,7 @@ func (s *stoppedCreate) judgeProven(change object.Change, status provider.Status
 	case provider.SucceedsAtStop(change.Type):
 		return question(halfMade, unconfirmedSuccessor+", and dismiss the resource")
 	default:
-		return question(halfMade, unconfirmedSuccessor+", and run "+failure.UntaintCommand(s.address)+"; if you dismiss the resource instead, an apply replaces the new object")
+		return askToRun(unconfirmedSuccessor+"; if you dismiss the resource, an apply replaces the new object, so to keep it, run ", "untaint")
 	}
 	return outcome{kind: imported, object: made}
 }

@@ -42,7 +42,7 @@ func (r *Recovery) tailOf(stuck []finding, notes []string) string {
 		if short == "" {
 			short = whole
 		} else {
-			short += when + r.Steps.Console.Command(answer.Flags)
+			short += when + r.unlessMasked(answer.Flags)
 		}
 	}
 	var more string

@@ -12,9 +12,8 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/options/passenv"
-	"github.com/captf/captf-runner/internal/text/incurable"
+	"github.com/captf/captf-runner/internal/text/diagnostic"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
-	"github.com/captf/captf-runner/internal/text/plugin"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -207,7 +206,7 @@ var adviceByClass = map[runtime.Failure]string{
 	runtime.FailureLockLost: "somebody released the lock of this run while it was working; the state was saved",
 	runtime.FailureRBAC:     "grant the ServiceAccount the verb and resource that the message names",
 	runtime.FailureCredentials: "the state server refused the user or the password: " +
-		"correct them in --backend-config or CAPTF_BACKEND_CONFIG, or grant this user access",
+		"correct them in the backend's settings, or grant this user access",
 	runtime.FailureQuota:      "raise the quota that the message names, or remove what is not needed",
 	runtime.FailureRegistry:   "a registry or the server of a module did not answer: try again later",
 	runtime.FailureBackend:    "the backend could not be reached, try again later",
@@ -244,7 +243,7 @@ func hasEmptyIdentity(out *runtime.Output) bool {
 // to stop, which causes the same errors.
 func (r *Runner) providerDied(class runtime.Failure, out *runtime.Output) bool {
 	mayBeProvider := class == runtime.FailureProvider || class == runtime.FailureConfig
-	died := func(d runtime.Diagnostic) bool { return plugin.Died(d.Summary, d.Detail) }
+	died := func(d runtime.Diagnostic) bool { return diagnostic.ProviderDied(d.Summary, d.Detail) }
 	return mayBeProvider && r.Stop.Cause() == nil && slices.ContainsFunc(out.Diagnostics(), died)
 }
 
@@ -264,7 +263,7 @@ func (r *Runner) droppedVariable(out *runtime.Output) string {
 
 func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 	printed := o.Output.Text() + "\n" + o.Output.Tail()
-	onSetup := incurable.Advice(printed)
+	onSetup := diagnostic.SetupAdvice(printed)
 	switch {
 	case class == runtime.FailureRBAC && !strings.Contains(o.Output.Tail(), "forbidden"):
 		return "the API server rejected the token, which may have expired: give the run a valid one"
@@ -281,7 +280,7 @@ func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 		return RefreshBug(o.Output)
 	case hasOtherSchema(o.Output):
 		return "the state has a resource in the schema of another version of its provider: " +
-			"run the operation refresh with this root and without --target, and then try again"
+			"refresh the state with this root and without --target, and then try again"
 	case hasEmptyIdentity(o.Output):
 		return "a failed create has left an object without its identity, so its provider refuses every refresh: " +
 			"run one apply with --refresh=false, which replaces that tainted object"

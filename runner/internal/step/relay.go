@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/text/advice"
-	"github.com/captf/captf-runner/internal/text/plugin"
+	"github.com/captf/captf-runner/internal/text/diagnostic"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
@@ -73,7 +73,7 @@ func (o Outcome) AsOvertaken() *failure.Error {
 // MayBeOfBackend reports whether an error may come from a failed save of the state during an apply. The error of a
 // failed save has only the backend's text, whereas a provider's error names a resource or a place in the configuration.
 func MayBeOfBackend(d runtime.Diagnostic) bool {
-	return d.Address == "" && d.File == "" && !plugin.BrokeOff(d.Summary)
+	return d.Address == "" && d.File == "" && !diagnostic.ProviderBrokeOff(d.Summary)
 }
 
 // MayHaveFailedToSave reports whether a failed save may have halted a part of the command.

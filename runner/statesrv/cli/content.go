@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/captf/captf-runner/internal/cli/abandon"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/files/textfile"
 	"github.com/captf/captf-runner/internal/text/table"
@@ -47,7 +46,7 @@ const maxPush = 4 << 30
 
 // readFile reads a text file, or standard input for "-".
 func (a *App) readFile(ctx context.Context, name string, limit int64) ([]byte, error) {
-	return abandon.OnCancel(ctx, func() ([]byte, error) { return textfile.ReadArg(name, a.In, limit) })
+	return cmdline.UnlessCancelled(ctx, func() ([]byte, error) { return textfile.ReadArg(name, a.In, limit) })
 }
 
 func (a *App) pull(ctx context.Context, args []string) error {

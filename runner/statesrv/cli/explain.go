@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/cli/abandon"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/explain"
 	"github.com/captf/captf-runner/runner/statesrv"
@@ -30,7 +29,7 @@ func (a *App) explain(ctx context.Context, args []string) error {
 		return o.refused(err)
 	}
 	defer body.Close()
-	doc, err := abandon.OnCancel(ctx, func() (*explain.Document, error) { return explain.Read(body) })
+	doc, err := cmdline.UnlessCancelled(ctx, func() (*explain.Document, error) { return explain.Read(body) })
 	if err != nil {
 		return err
 	}
@@ -98,7 +97,7 @@ func (a *App) diff(ctx context.Context, args []string) error {
 		return o.refused(err)
 	}
 	defer after.Close()
-	difference, err := abandon.OnCancel(ctx, func() (*explain.Difference, error) { return explain.Diff(before, after) })
+	difference, err := cmdline.UnlessCancelled(ctx, func() (*explain.Difference, error) { return explain.Diff(before, after) })
 	if err != nil {
 		return err
 	}

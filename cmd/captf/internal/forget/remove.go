@@ -13,7 +13,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/kube/parts"
-	"github.com/captf/captf-runner/internal/stored/forgotten"
+	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/stored/ownoutputs"
@@ -137,9 +137,9 @@ func (r Request) deleteJob(ctx context.Context, job *batchv1.Job) error {
 
 // markCopies annotates the backups and rescue sets as forgotten. It marks the newest one last, because a launcher looks
 // at that one to decide whether a missing state is lost.
-func (r Request) markCopies(ctx context.Context, copies []backup.Set) error {
-	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true",%q:%q}}}`, forgotten.Annotation, forgotten.At, time.Now().UTC().Format(time.RFC3339))
-	for _, set := range slices.Backward(copies) {
+func (r Request) markCopies(ctx context.Context, sets []backup.Set) error {
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true",%q:%q}}}`, copies.Forgotten, copies.ForgottenAt, time.Now().UTC().Format(time.RFC3339))
+	for _, set := range slices.Backward(sets) {
 		if set.Forgotten {
 			continue
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
 	"github.com/captf/captf-runner/internal/kube/secret/core"
 	"github.com/captf/captf-runner/internal/kube/upsert"
-	"github.com/captf/captf-runner/internal/state/twin"
+	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/internal/stored/requirement"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
@@ -19,7 +19,7 @@ import (
 
 // Twin is another state of the namespace with the lineage of the pushed one. Both probably have the same resources.
 type Twin struct {
-	twin.Stored
+	preflight.StoredState
 	RequiresApproval bool // the twin's stack requires an approval, and the target of the push does not
 	// HasJournal is true if killed runs have left a journal for the twin. GivesJournal is true if the push copies that
 	// journal to its target. It does so only if the pushed state has the twin's serial, because an edited state may be
@@ -30,7 +30,7 @@ type Twin struct {
 }
 
 func (r Request) findTwins(ctx context.Context) (twins []Twin, err error) {
-	others, err := twin.OthersOfLineage(ctx, core.Each(r.Clients.Secrets), r.File.Lineage, r.Suffix)
+	others, err := preflight.OthersOfLineage(ctx, core.Each(r.Clients.Secrets), r.File.Lineage, r.Suffix)
 	if err != nil || len(others) == 0 {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func (r Request) findTwins(ctx context.Context) (twins []Twin, err error) {
 		if err != nil {
 			return nil, err
 		}
-		twin := Twin{Stored: other, RequiresApproval: wasGuarded && !isGuarded}
+		twin := Twin{StoredState: other, RequiresApproval: wasGuarded && !isGuarded}
 		twin.journal, err = byhand.ReadJournal(ctx, r.Clients.Secrets, twin.Suffix)
 		if err != nil {
 			return nil, fmt.Errorf("a state of the same lineage has a journal, which has to go along: %w", err)

@@ -60,18 +60,18 @@ type chunk struct {
 }
 
 // Verdict returns nil if a runtime may open the state. Otherwise the error matches [ErrMislabelled]
-// or [ErrDamaged], and names the Secret and the way out. A write that is under way looks like
+// or [ErrDamaged], and names the Secret. It also names the way out, unless the state is [Scan.Unreadable]. A write that is under way looks like
 // damage, too.
 func (s *Scan) Verdict() error {
 	for _, c := range s.chunks {
 		if key, ok := naming.Unselected(s.selector, c.labels); ok {
-			return fmt.Errorf("state Secret %s/%s has label %s=%q, but --backend-config selects it by %q: %w; use the labels that the state was created with",
+			return fmt.Errorf("state Secret %s/%s has label %s=%q, but the backend selects it by %q: %w; use the labels that the state was created with",
 				s.namespace, s.name(c.part), key, c.labels[key], s.selector[key], ErrMislabelled)
 		}
 	}
 	switch {
 	case len(s.strays) > 0:
-		return s.damaged(s.strays[0], "has the labels of the state, but is not one of its chunks",
+		return s.damaged(s.strays[0], "has the labels of the state, but is not one of its chunks: "+
 			shell.Join(slices.Concat([]string{"kubectl", "label", "secret", "-n", s.namespace}, s.strays, []string{naming.LabelStateSuffix + "-"})...))
 	case s.unwritten():
 		return nil
@@ -81,6 +81,9 @@ func (s *Scan) Verdict() error {
 	return s.checkSurplus()
 }
 
+// Unreadable reports whether the damage that [Scan.Verdict] names is in the state's own bytes.
+func (s *Scan) Unreadable() bool { return len(s.strays) == 0 && s.readErr != nil }
+
 // unwritten reports whether there is no state yet. That includes a first Secret without data, which a killed first init
 // may leave, and which the next init fills.
 func (s *Scan) unwritten() bool {
@@ -89,20 +92,19 @@ func (s *Scan) unwritten() bool {
 
 // unreadable names the Secret at which reading failed.
 func (s *Scan) unreadable() error {
-	const restore = "restore a backup with the operation restore, which keeps the damaged bytes"
 	last, next := s.name(s.Used-1), s.name(s.Used)
 	cutOff := s.Used == 0 || errors.Is(s.readErr, io.ErrUnexpectedEOF)
 	switch {
 	case cutOff && s.Used < len(s.chunks) && s.chunks[s.Used].part == s.Used:
-		return s.damaged(next, "has no data", restore)
+		return s.damaged(next, "has no data")
 	case cutOff && (s.Used < len(s.chunks) || s.chunks[s.Used-1].full):
-		return s.damaged(next, "is missing", restore)
+		return s.damaged(next, "is missing")
 	case s.Used > 1:
-		return s.damaged(s.name(0), fmt.Sprintf("and its chunks up to %s do not form one state (%v)", last, s.readErr), restore)
+		return s.damaged(s.name(0), fmt.Sprintf("and its chunks up to %s do not form one state (%v)", last, s.readErr))
 	case cutOff:
-		return s.damaged(last, "is cut short", restore)
+		return s.damaged(last, "is cut short")
 	}
-	return s.damaged(last, fmt.Sprintf("cannot be read (%v)", s.readErr), restore)
+	return s.damaged(last, fmt.Sprintf("cannot be read (%v)", s.readErr))
 }
 
 // checkSurplus checks the chunks after the end of an intact state, which a write of a smaller state has not deleted
@@ -113,20 +115,20 @@ func (s *Scan) checkSurplus() error {
 	for _, c := range surplus {
 		names = append(names, s.name(c.part))
 	}
-	remove := "the state is complete without it: " + shell.Join(append([]string{"kubectl", "delete", "secret", "-n", s.namespace}, names...)...)
+	remove := ": the state is complete without it: " + shell.Join(append([]string{"kubectl", "delete", "secret", "-n", s.namespace}, names...)...)
 	for i, c := range surplus {
 		switch {
 		case !c.filled:
-			return s.damaged(names[i], "has no data", remove)
+			return s.damaged(names[i], "has no data"+remove)
 		case c.part != s.Used+i:
-			return s.damaged(names[i], "follows a gap", remove)
+			return s.damaged(names[i], "follows a gap"+remove)
 		case i == 0 && c.header:
-			return s.damaged(names[i], "holds a second state", remove)
+			return s.damaged(names[i], "holds a second state"+remove)
 		}
 	}
 	return nil
 }
 
-func (s *Scan) damaged(secret, what, wayOut string) error {
-	return fmt.Errorf("%w: Secret %s/%s %s: %s", ErrDamaged, s.namespace, secret, what, wayOut)
+func (s *Scan) damaged(secret, what string) error {
+	return fmt.Errorf("%w: Secret %s/%s %s", ErrDamaged, s.namespace, secret, what)
 }

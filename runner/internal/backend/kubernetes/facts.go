@@ -12,7 +12,6 @@ import (
 	"github.com/captf/captf-runner/internal/kube/secret"
 	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/internal/state/trust"
-	"github.com/captf/captf-runner/internal/state/twin"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/rootslot"
@@ -49,7 +48,7 @@ func (b *Backend) Facts(ctx context.Context, run preflight.Run) (preflight.Facts
 		f.Lost = read.Err
 	}
 	if err == nil && run.Needs(preflight.SharedObjects) {
-		f.Twin, err = twin.Find(ctx, b.eachSecret, b.suffix)
+		f.Twin, err = preflight.FindTwin(ctx, b.eachSecret, b.suffix)
 	}
 	return f, classified(err)
 }

@@ -8,9 +8,9 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/internal/stored/approval"
-	"github.com/captf/captf-runner/internal/stored/forgotten"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/rootslot"
 	"github.com/captf/captf-runner/internal/test/fakeapi"
@@ -78,7 +78,7 @@ func TestFactsShowWhyARunMustNotStart(t *testing.T) {
 		"forgotten": {func(c cluster) {
 			key := c.backUp(stateOf(2, "l", "id"))
 			delete(c.Objects, c.chunkKey(0))
-			maps.Copy(c.Objects[key].Annotations, map[string]string{forgotten.Annotation: "true", forgotten.At: "2026-01-01T00:00:00Z"})
+			maps.Copy(c.Objects[key].Annotations, map[string]string{copies.Forgotten: "true", copies.ForgottenAt: "2026-01-01T00:00:00Z"})
 		}, naming.Apply, "was forgotten"},
 	} {
 		c := newCluster(t)

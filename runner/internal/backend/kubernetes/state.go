@@ -35,6 +35,7 @@ func (b *Backend) Inspect(ctx context.Context, dead func(*lock.Info) bool) (s ba
 	case verdict == nil:
 		s.Unwritten = scan.Used == 0
 	case errors.Is(verdict, integrity.ErrDamaged):
+		s.Unreadable = scan.Unreadable()
 		s.Verdict = cmp.Or[error](b.checkPointer(ctx), failure.New(result.ReasonStateDamaged, "", verdict))
 	default:
 		s.Verdict = failure.New(result.ReasonConfig, "", verdict)

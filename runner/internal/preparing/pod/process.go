@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -43,39 +42,34 @@ type Reader interface {
 
 // Find returns the pod of the process. It also verifies that the host name, which goes into this run's state lock, is
 // the name of this pod in the state's cluster and namespace. A later run relies on that to tell whether the lock's
-// holder is dead. If it is not so, Find returns a usage error.
+// holder is dead. If it is not so, Find returns a usage error, and leaves the remedy to its caller.
 func (p Process) Find(ctx context.Context, pods Reader) (*Pod, error) {
 	token, err := os.ReadFile(filepath.Join(p.Account, "token"))
 	if err != nil {
-		return nil, Unfit("this is no pod with the token of a ServiceAccount: %w", err)
+		return nil, failure.Usagef("this is no pod with the token of a ServiceAccount: %w", err)
 	}
 	bound, err := parseToken(string(token))
 	switch {
 	case err != nil:
-		return nil, Unfit("%w", err)
+		return nil, failure.Usagef("%w", err)
 	case bound.Namespace != pods.Namespace():
-		return nil, Unfit("this pod is in namespace %s, but the state is in %s", bound.Namespace, pods.Namespace())
+		return nil, failure.Usagef("this pod is in namespace %s, but the state is in %s", bound.Namespace, pods.Namespace())
 	case bound.Pod.Name != p.Host:
-		return nil, Unfit("a lock names only its host, and the host name %q is not the name of pod %s, as with hostNetwork, hostname, "+
+		return nil, failure.Usagef("a lock names only its host, and the host name %q is not the name of pod %s, as with hostNetwork, hostname, "+
 			"an indexed Job or a name of over 63 characters", p.Host, bound.Pod.Name)
 	}
 	found, err := pods.Pod(ctx, bound.Pod.Name)
 	switch {
 	case apierrors.IsForbidden(err):
-		return nil, Unfit("the account needs the right to get pods, which deploy/rbac.yaml grants to the serviceAccountName captf-runner: %w", err)
+		return nil, failure.Usagef("the account needs the right to get pods, so use the serviceAccountName captf-runner of deploy/rbac.yaml, or give yours a RoleBinding to the Role captf-runner: %w", err)
 	case absent.Is(err):
-		return nil, Unfit("the state's cluster has no pod %s", bound.Pod.Name)
+		return nil, failure.Usagef("the state's cluster has no pod %s", bound.Pod.Name)
 	case err != nil:
 		return nil, err
 	case found.Metadata.UID != bound.Pod.UID:
-		return nil, Unfit("pod %s in the state's cluster is not this pod: it has another UID", bound.Pod.Name)
+		return nil, failure.Usagef("pod %s in the state's cluster is not this pod: it has another UID", bound.Pod.Name)
 	}
 	return found, nil
-}
-
-// Unfit returns the usage error for a run in which --unlock-stale cannot work, for this cause.
-func Unfit(format string, args ...any) error {
-	return failure.Usagef("--unlock-stale cannot work here: %w; change that, or give --unlock-stale=false", fmt.Errorf(format, args...))
 }
 
 // binding is the claim in which a token names its pod.

@@ -34,7 +34,7 @@ func (w *Waiter) recordingWait(ctx context.Context, wait func() error) error {
 	case timedOut || isHopeless:
 		return w.endWait(ctx, addresses, err)
 	case err != nil && w.Steps.Stop.Cause() != nil: // whoever cancels the launch also gives up the wait
-		return withAdvice(err, "unless the launch was cancelled, the same command waits again, and so does a new plan that changes only its dependents")
+		return withAdvice(err, w.Steps.Hints.Either("unless the launch was cancelled, ", "")+"the same command waits again, and so does a new plan that changes only its dependents")
 	}
 	w.noteAwaited(ctx, nil)
 	return err
@@ -87,7 +87,8 @@ func (w *Waiter) endWait(ctx context.Context, addresses []string, err error) err
 		}
 	})
 	w.leadWithAnswer(err, asked)
-	return withAdvice(err, "a repeat does not get past that until it is settled: to go on without it, run `"+w.dismissal(asked)+"`, or approve another plan that has changes")
+	return withAdvice(err, "a repeat does not get past that until it is settled: to go on without it, run `"+w.dismissal(asked)+"`"+
+		w.Steps.Hints.Either(", or approve another plan that has changes", ""))
 }
 
 // maxAnswered limits the addresses in the command that [Waiter.leadWithAnswer] prints, so that the error's tail still

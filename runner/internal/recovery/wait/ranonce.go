@@ -25,7 +25,7 @@ func (w *Waiter) isQuestion(load *workload) bool {
 
 // answersAbout returns the advice for a failed Job or Pod: how to have it run again, and how to keep it.
 func (w *Waiter) answersAbout(at string) string {
-	untaint := failure.WithoutMasked(failure.UntaintCommand(at), at, w.Steps.Console.Secrets.String)
+	untaint := w.Steps.Hints.StateCommand("untaint", at, w.Steps.Console.Secrets.String)
 	if !w.KeepAsking {
 		return "check what it has done: the apply of a new plan runs it again, unless you first run " + untaint
 	}

@@ -15,9 +15,8 @@ import (
 )
 
 const (
-	cutOffText  = "an apply was interrupted while it was updating these, and nothing shows that they are ready, so check them"
-	dismissText = "; `captf state recover` with --dismiss ends this warning"
-	unsentText  = "the updates of these were cancelled or have failed, so the state may have arguments that were never sent; " +
+	cutOffText = "an apply was interrupted while it was updating these, and nothing shows that they are ready, so check them"
+	unsentText = "the updates of these were cancelled or have failed, so the state may have arguments that were never sent; " +
 		"if the next plan lacks the change of a value that the cloud does not return, such as a password, change that value again or set it by hand"
 )
 
@@ -58,7 +57,7 @@ func (w *Waiter) nameUpdates(judged []*openStep) {
 			doubtful = append(doubtful, at)
 		}
 		if inDoubt {
-			text = cutOffText + dismissText
+			text = cutOffText + "; `" + w.Steps.Hints.Either("captf state recover", w.Steps.Hints.Recover) + "` with --dismiss ends this warning"
 		}
 	}
 	if len(ready) > 0 {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"syscall"
 
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -24,6 +25,32 @@ type Hints struct {
 	Whereabouts func(saved result.Saved, where string) string
 	// LeftLock says what to do about a lock that the run could not release.
 	LeftLock func(id string) string
+
+	// Program and Recover are set only under wrap. They are the name by which the script calls the runtime, and the
+	// command that explains this state's journal.
+	Program, Recover string
+}
+
+// Either returns the words for a run under wrap, or those for any other run. The caller of a runtime has neither the flags
+// and operations of captf-runner run, nor a launcher, a stack or a result file.
+func (h Hints) Either(usual, underWrap string) string {
+	if h.Program != "" {
+		return underWrap
+	}
+	return usual
+}
+
+// Explain returns the command that shows what a log has masked.
+func (h Hints) Explain() string { return h.Either("captf doctor STACK", h.Recover) }
+
+// StateCommand returns the command that runs verb, such as untaint, for an address. If mask would hide a part of that
+// address, the command has a placeholder, and the text says where to find the real one.
+func (h Hints) StateCommand(verb, at string, mask func(string) string) string {
+	start := "`" + h.Either("captf launch exec STACK --", h.Program) + " " + verb
+	if mask(at) != at {
+		return start + " ADDRESS` (the address is masked here: see `" + h.Explain() + "`)"
+	}
+	return start + " " + shell.Quote(at) + "`"
 }
 
 // The advice for someone who has started the runner, and so can give it flags.
@@ -44,13 +71,27 @@ func File(err error, hint, full string) error {
 	return fmt.Errorf("%w: %s", err, OrMoreFiles(err, hint))
 }
 
-// Workdir returns the error for a problem with the working directory.
+// Workdir returns the error for a problem with the working directory. Launchers of other releases know its words.
 func Workdir(err error) error {
 	if path, ok := err.(*fs.PathError); ok && path.Op == "openfdat" { // os.RemoveAll reports the name of a system call
 		err = &fs.PathError{Op: "open", Path: path.Path, Err: path.Err}
 	}
-	return File(fmt.Errorf("workdir: %w", err), "make it and everything in it writable, or name another directory with --workdir",
-		"make room on its disk, or name a directory on another one with --workdir")
+	return workdirError{File(fmt.Errorf("workdir: %w", err), "make it and everything in it writable, or name another directory with --workdir",
+		"make room on its disk, or name a directory on another one with --workdir")}
+}
+
+type workdirError struct{ error }
+
+// Unwrap skips the advice.
+func (e workdirError) Unwrap() error { return errors.Unwrap(e.error) }
+
+// ForScript gives the error of [Workdir] a remedy that fits wrap, which has no flag for the directory. It returns any
+// other error unchanged.
+func ForScript(err error) error {
+	if inner, isOne := errors.AsType[workdirError](err); isOne {
+		return File(inner.Unwrap(), "make it and everything in it writable", "make room on its disk")
+	}
+	return err
 }
 
 // Config returns the error for a rendered root that cannot be read.

@@ -164,7 +164,8 @@ func (r *Report) Recovery(doc result.Recovery) { r.locked(func() { r.doc.Recover
 // Receipts records whether the providers' logs were read.
 func (r *Report) Receipts(how result.Receipts) { r.locked(func() { r.doc.Receipts = how }) }
 
-// Checkpoint records what became of --checkpoint.
+// Checkpoint records whether the runtime has saved its state after every resource. A run may try that without
+// --checkpoint too.
 func (r *Report) Checkpoint(c result.Checkpoint) { r.locked(func() { r.doc.Checkpoint = c }) }
 
 // Journaled records where the next run finds what this one has not saved, or "" for nowhere.

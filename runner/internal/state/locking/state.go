@@ -35,7 +35,8 @@ func (t *Tracker) Check(ctx context.Context, name string) error {
 	}
 	if holder, _ := t.look(ctx, timeout.BeforeStep); t.isStale(holder) {
 		t.saw(holder)
-		err = fmt.Errorf("%w; the lock stays held: %s", err, t.steps.Hints.LeftLock(holder.ID))
+		// Under wrap, that lock is all that keeps the script's own commands from erasing a damaged state.
+		err = fmt.Errorf("%w; the lock stays held: %s", err, t.steps.Hints.Either(t.steps.Hints.LeftLock(holder.ID), "do not release it"))
 	}
 	return t.failed(name, err)
 }
@@ -46,7 +47,7 @@ func (t *Tracker) inspect(ctx context.Context, name string) (backend.State, erro
 	ctx, cancel := t.steps.Stop.Context(ctx)
 	defer cancel()
 	for {
-		state, err := t.backend.Inspect(ctx, t.isStale)
+		state, err := t.advised(ctx, t.isStale)
 		if errors.Is(err, context.DeadlineExceeded) {
 			err = fmt.Errorf("%w a request: %w", backend.ErrUnanswered, err)
 		}
@@ -65,6 +66,17 @@ func (t *Tracker) inspect(ctx context.Context, name string) (backend.State, erro
 	}
 }
 
+// advised is [backend.Backend.Inspect], but adds the way out for a state that cannot be read.
+func (t *Tracker) advised(ctx context.Context, dead func(*lock.Info) bool) (backend.State, error) {
+	state, err := t.backend.Inspect(ctx, dead)
+	if state.Unreadable && failure.ReasonOf(state.Verdict) == result.ReasonStateDamaged {
+		state.Verdict = failure.New(result.ReasonStateDamaged, "", fmt.Errorf("%w: %s", state.Verdict, t.steps.Hints.Either(
+			"restore a backup with the operation restore, which keeps the damaged bytes",
+			"run captf-runner run --op recover --unlock-stale on this state, which mends it if a killed apply has torn it")))
+	}
+	return state, err
+}
+
 // recheckTime limits a look at the state after a failed command.
 const recheckTime = 15 * time.Second
 
@@ -73,7 +85,7 @@ const recheckTime = 15 * time.Second
 func (t *Tracker) Recheck(ctx context.Context) error {
 	ctx, cancel := timeout.Share(ctx, t.steps.Stop, recheckTime, timeout.RequestShare)
 	defer cancel()
-	state, err := t.backend.Inspect(ctx, t.child.left)
+	state, err := t.advised(ctx, t.child.left)
 	if state.Writer != nil {
 		return fmt.Errorf("somebody may be writing the state: %s", state.Writer)
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/text/incurable"
+	"github.com/captf/captf-runner/internal/text/diagnostic"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/result"
@@ -61,6 +61,6 @@ func followsFailedSave(d runtime.Diagnostic) bool {
 func isTransient(d runtime.Diagnostic) bool {
 	text := strings.Join(strings.Fields(d.Text()), " ")
 	mayPass := transient().MatchString(text) || (restarting().MatchString(text) && aboutState().MatchString(text))
-	isFinal := lasting().MatchString(text) || result.TooLarge(text) || incurable.Advice(text) != ""
+	isFinal := lasting().MatchString(text) || result.TooLarge(text) || diagnostic.SetupAdvice(text) != ""
 	return step.MayBeOfBackend(d) && mayPass && !isFinal
 }

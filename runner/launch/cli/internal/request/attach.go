@@ -13,7 +13,6 @@ import (
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
-	"github.com/captf/captf-runner/internal/cli/nonempty"
 	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/stored/history/store"
@@ -37,7 +36,7 @@ func (a *Attach) AddFlags(f *pflag.FlagSet) {
 
 // Request returns the request to follow the Job of this name, or the newest Job of the stack of this name.
 func (a *Attach) Request(ctx context.Context, e Env, name string) (*Request, error) {
-	if err := cmp.Or(nonempty.Check(a.flags), cmdline.CheckFormat(a.output, "", outputJSON)); err != nil {
+	if err := cmp.Or(cmdline.CheckNotEmpty(a.flags), cmdline.CheckFormat(a.output, "", outputJSON)); err != nil {
 		return nil, err
 	}
 	stack, job, err := e.jobOrStack(ctx, name)

@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
-	"github.com/captf/captf-runner/internal/cli/nonempty"
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/cancel"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/successor"
@@ -32,7 +31,7 @@ func (c *Cancel) Request(ctx context.Context, e Env, name string) (cancel.Reques
 	if c.flags.Changed("note") && c.note == "" {
 		return cancel.Request{}, cmdline.Usagef("--note is empty: give the note of the launch, or leave the flag out to cancel every Job")
 	}
-	if err := nonempty.Check(c.flags); err != nil {
+	if err := cmdline.CheckNotEmpty(c.flags); err != nil {
 		return cancel.Request{}, err
 	}
 	stack, job, err := e.jobOrStack(ctx, name)

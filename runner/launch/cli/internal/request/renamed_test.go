@@ -12,8 +12,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/kubernetes/fake"
 
+	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/internal/state/tfstate"
-	"github.com/captf/captf-runner/internal/stored/forgotten"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -36,7 +36,7 @@ func storedState(stack string, oldNew ...string) *corev1.Secret {
 func backupOfOld(mark, at string) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{
 		Name: "backup", Namespace: "infra", Labels: map[string]string{naming.LabelCopySuffix: naming.Suffix(stackNamed("old"))},
-		Annotations: map[string]string{forgotten.Annotation: mark, forgotten.At: at}, CreationTimestamp: metav1.Unix(86400, 0),
+		Annotations: map[string]string{copies.Forgotten: mark, copies.ForgottenAt: at}, CreationTimestamp: metav1.Unix(86400, 0),
 	}}
 }
 

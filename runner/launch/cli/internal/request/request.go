@@ -8,7 +8,6 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
-	"github.com/captf/captf-runner/internal/cli/nonempty"
 	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/options/planjson"
 	"github.com/captf/captf-runner/internal/text/shell"
@@ -60,7 +59,7 @@ func (o *Options) Request(ctx context.Context, e Env, arg string) (*Request, err
 	if err := o.clearPlanJSON(); err != nil {
 		return nil, err
 	}
-	if err := nonempty.Check(o.flags); err != nil {
+	if err := cmdline.CheckNotEmpty(o.flags); err != nil {
 		return nil, err
 	}
 	if err := o.checkCLIArgs(e.Terminal); err != nil {

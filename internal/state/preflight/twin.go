@@ -1,7 +1,4 @@
-// Package twin finds a state's twin: another state in the namespace that manages some of the same objects. Renaming a
-// stack causes that for a while, after the state was pushed to the new name and before it is forgotten under the old
-// one.
-package twin
+package preflight
 
 import (
 	"bytes"
@@ -17,36 +14,38 @@ import (
 	"github.com/captf/captf-runner/internal/kube/secret"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/history"
-	"github.com/captf/captf-runner/internal/text/stackname"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// Stored identifies a state that is stored in the namespace.
-type Stored struct {
+// A state's twin is another state in the namespace that manages some of the same objects. Renaming a stack causes that
+// for a while, after the state was pushed to the new name and before it is forgotten under the old one.
+
+// StoredState identifies a state that is stored in the namespace.
+type StoredState struct {
 	Suffix string
 	Object naming.Object // the stack that the state belongs to, according to its labels
 	Serial uint64
 }
 
 // Names returns the state's name for a sentence, and the words that select it in a command.
-func (s Stored) Names() (name, target string) {
+func (s StoredState) Names() (name, target string) {
 	if naming.Suffix(s.Object) != s.Suffix {
 		return "the suffix " + s.Suffix, "--suffix " + s.Suffix
 	}
-	return stackname.Full(s.Object), stackname.Full(s.Object)
+	return StackName(s.Object), StackName(s.Object)
 }
 
 // Twin is a state that shares an object with another.
 type Twin struct {
-	Stored
+	StoredState
 	// Shared is the address of the first object that both states have.
 	Shared string
 }
 
-// Find returns another state with the same lineage that shares an object with the state of this suffix, or nil if there
+// FindTwin returns another state with the same lineage that shares an object with the state of this suffix, or nil if there
 // is none. States that cannot be parsed are ignored. The error is only for a failed request to the API server.
-func Find(ctx context.Context, each secret.Each, suffix string) (*Twin, error) {
+func FindTwin(ctx context.Context, each secret.Each, suffix string) (*Twin, error) {
 	own, err := read(ctx, each, suffix)
 	if err != nil || len(own.Instances) == 0 {
 		return nil, err
@@ -68,7 +67,7 @@ func Find(ctx context.Context, each secret.Each, suffix string) (*Twin, error) {
 }
 
 // OthersOfLineage returns the states that have this lineage, and not this suffix.
-func OthersOfLineage(ctx context.Context, each secret.Each, lineage, suffix string) (others []Stored, _ error) {
+func OthersOfLineage(ctx context.Context, each secret.Each, lineage, suffix string) (others []StoredState, _ error) {
 	err := each(ctx, naming.LabelState+"=true,"+naming.LabelManaged+"=true", func(s *secret.Secret) {
 		if other, has := withLineage(s, lineage); has && other.Suffix != suffix {
 			others = append(others, other)
@@ -82,17 +81,17 @@ func OthersOfLineage(ctx context.Context, each secret.Each, lineage, suffix stri
 
 // withLineage reports whether s is the first Secret of a state with this lineage, and describes that state. The first
 // Secret is enough, because the lineage is at the start of a state.
-func withLineage(s *secret.Secret, lineage string) (Stored, bool) {
+func withLineage(s *secret.Secret, lineage string) (StoredState, bool) {
 	suffix := s.Labels[naming.LabelStateSuffix]
 	if s.Name != naming.StateSecret(suffix, 0) {
-		return Stored{}, false
+		return StoredState{}, false
 	}
 	plain, err := gzip.NewReader(bytes.NewReader(s.Data[state.DataKey]))
 	if err != nil {
-		return Stored{}, false // the state is damaged, or the Secret only points to another backend
+		return StoredState{}, false // the state is damaged, or the Secret only points to another backend
 	}
 	header := tfstate.ReadHeader(plain)
-	return Stored{Suffix: suffix, Object: history.OwnerOf(s.ObjectMeta), Serial: header.Serial}, header.Lineage == lineage
+	return StoredState{Suffix: suffix, Object: history.OwnerOf(s.ObjectMeta), Serial: header.Serial}, header.Lineage == lineage
 }
 
 // sharedObject returns the first address at which two states have the same ID, or "". For a type without IDs, such as

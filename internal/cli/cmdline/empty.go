@@ -1,17 +1,13 @@
-// Package nonempty refuses the flags of captf that are given an empty value.
-//
-// A script passes one when the step that was to produce the value has failed, as in --approve "$hash".
-// If that counted as not giving the flag, the command would go ahead without its approval, or act on
-// another namespace, image or lock.
-package nonempty
+package cmdline
 
 import (
 	"slices"
 
 	"github.com/spf13/pflag"
-
-	"github.com/captf/captf-runner/internal/cli/cmdline"
 )
+
+// A script passes an empty value when the step that was to produce it has failed, as in --approve "$hash". If that
+// counted as not giving the flag, captf would go ahead without its approval, or act on another namespace, image or lock.
 
 // harmless names the flags that may be empty, because leaving them out removes no safeguard. A new flag must not be
 // empty unless it is added here.
@@ -20,12 +16,12 @@ var harmless = []string{
 	"output-name", // an empty name asks for all outputs
 }
 
-// Check returns a usage error if one of the parsed flags is empty and must not be. A flag that keeps no
+// CheckNotEmpty returns a usage error if one of the parsed flags is empty and must not be. A flag that keeps no
 // text, such as one made by pflag.Func, has to refuse an empty value itself.
-func Check(flags *pflag.FlagSet) (err error) {
+func CheckNotEmpty(flags *pflag.FlagSet) (err error) {
 	flags.Visit(func(f *pflag.Flag) {
 		if err == nil && isEmpty(f.Value) && !slices.Contains(harmless, f.Name) {
-			err = cmdline.Usagef("--%s is empty: give it a value, or leave the flag out", f.Name)
+			err = Usagef("--%s is empty: give it a value, or leave the flag out", f.Name)
 		}
 	})
 	return err

@@ -1,12 +1,12 @@
-// Package abandon lets Ctrl-C end a command during work that takes no context, such as a read from
-// standard input.
-package abandon
+package cmdline
 
 import "context"
 
-// OnCancel runs work in a goroutine, and returns its result. If ctx ends first, OnCancel returns the context's cause at
+// UnlessCancelled lets Ctrl-C end a command during work that takes no context, such as a read from standard input.
+//
+// It runs work in a goroutine, and returns its result. If ctx ends first, it returns the context's cause at
 // once. work then keeps running until the process exits, so it must have no lasting effects.
-func OnCancel[T any](ctx context.Context, work func() (T, error)) (T, error) {
+func UnlessCancelled[T any](ctx context.Context, work func() (T, error)) (T, error) {
 	var value, zero T
 	done := make(chan error, 1)
 	go func() {

@@ -1,6 +1,5 @@
-// Package incurable recognises the errors of Terraform that come from its surroundings, such as an untrusted
-// certificate. Neither a retry nor a change of the module cures those.
-package incurable
+// Package diagnostic recognises errors of Terraform and OpenTofu by their words, since they have no codes.
+package diagnostic
 
 import (
 	"regexp"
@@ -8,6 +7,9 @@ import (
 
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
+
+// This file has the errors that come from the runtime's surroundings, such as an untrusted certificate. Neither a retry nor
+// a change of the module cures those.
 
 // proxyRefusal matches the text of a status with which a proxy refuses a tunnel. Go reports only that text, without
 // the code, and proxies choose their own: Tinyproxy says "Filtered". Go's own errors start with a small letter.
@@ -34,9 +36,9 @@ var failures = []struct {
 		"this version of the runtime does not meet required_version: use an image or a runtime whose version does"},
 }
 
-// Advice returns what to do if a text shows that a step has failed because of its surroundings, such as a certificate,
+// SetupAdvice returns what to do if a text shows that a step has failed because of its surroundings, such as a certificate,
 // a proxy or the version of the runtime. Otherwise it returns "".
-func Advice(printed string) string {
+func SetupAdvice(printed string) string {
 	unwrapped := strings.Join(strings.Fields(printed), " ")
 	for _, f := range failures {
 		if f.match().MatchString(unwrapped) {

@@ -1,6 +1,4 @@
-// Package plugin recognises the errors with which Terraform and OpenTofu report that a provider has not answered a
-// call.
-package plugin
+package diagnostic
 
 import "strings"
 
@@ -9,16 +7,16 @@ const (
 	cancelled  = "Request cancelled"
 )
 
-// BrokeOff reports whether the summary of an error says that a provider has not answered a call, mostly because it has
+// ProviderBrokeOff reports whether the summary of an error says that a provider has not answered a call, mostly because it has
 // died. Such an error names the resource if the provider speaks version 5 of the plugin protocol, as aws does, and
 // otherwise does not.
-func BrokeOff(summary string) bool {
+func ProviderBrokeOff(summary string) bool {
 	return summary == noResponse || summary == cancelled || summary == "Plugin error"
 }
 
-// Died reports whether an error shows that the process of a provider has ended. It is only valid for a run that nobody
+// ProviderDied reports whether an error shows that the process of a provider has ended. It is only valid for a run that nobody
 // has interrupted. If the provider dies while Terraform loads the schemas, only the error's detail says so, and that
 // text may be wrapped over several lines.
-func Died(summary, detail string) bool {
+func ProviderDied(summary, detail string) bool {
 	return summary == cancelled || strings.Contains(strings.Join(strings.Fields(summary+" "+detail), " "), noResponse)
 }

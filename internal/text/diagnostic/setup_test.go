@@ -1,4 +1,4 @@
-package incurable
+package diagnostic
 
 import "testing"
 
@@ -9,7 +9,7 @@ func TestProxyRefusalInAnyWords(t *testing.T) {
 		"Bad Gateway": false, "Service Unavailable": false, "Unable to connect": false, "EOF": false,
 		"dial tcp 127.0.0.1:1: connect: permission denied": false,
 	} {
-		inLog := Advice(`Get "https://registry.test/": `+text) != ""
+		inLog := SetupAdvice(`Get "https://registry.test/": `+text) != ""
 		if IsProxyRefusal(text) != want || inLog != want {
 			t.Errorf("%q: want %t", text, want)
 		}
