@@ -124,7 +124,7 @@ func TestJournalKnowsAFoundObjectBeforeThePush(t *testing.T) {
 	j := journal.Journal{Runs: []journal.Run{{Entries: []journal.Entry{{Address: c.address, Status: journal.Unknown, Search: true}}}}}
 	new(worklist).accept([]*attempt{c}, importPlan{changes: map[string]object.Change{c.address: {Before: attributes{"id": "1"}}}}).recordIDs(&j)
 	pushed := tfstate.File{Instances: map[string][]tfstate.Instance{c.address: {{ID: "1"}}}}
-	if before, after := triage(j, tfstate.File{}), triage(j, pushed); len(before) != 1 || !before[0].importable() || len(after) != 0 {
+	if before, after := triage(j, tfstate.File{}, nil), triage(j, pushed, nil); len(before) != 1 || !before[0].importable() || len(after) != 0 {
 		t.Errorf("before the push %+v, after it %+v", before, after)
 	}
 }

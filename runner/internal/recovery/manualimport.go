@@ -25,7 +25,7 @@ func (r *Recovery) Imported(ctx context.Context, address string, run step.RunFun
 	if err != nil {
 		return err
 	}
-	findings := func(j journal.Journal) []finding { return answered(triage(j, state), address) }
+	findings := func(j journal.Journal) []finding { return answered(triage(j, state, nil), address) }
 	r.Steps.Report.NoRecovery()
 	r.reportResult(findings(j), false)
 	return r.settle(ctx, findings, false)

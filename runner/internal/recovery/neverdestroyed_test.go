@@ -28,6 +28,9 @@ func TestDestroyFalse(t *testing.T) {
 		"a half-made object": {
 			func(s *stack) { s.accepted(at, "new").provisioned = true }, ending{asks, "a=new tainted", orphan}, ending{goesOn, "a=new tainted", ""},
 		},
+		"one that was not seen to begin": {
+			func(s *stack) { s.unseen(s.accepted(at, "new")).provisioned = true }, ending{asks, "a=new tainted", orphan}, ending{goesOn, "a=new tainted", ""},
+		},
 		"a stop without a receipt": {
 			func(s *stack) { s.stopped(at, "new").receipt = nil }, ending{asks, "a=new tainted", orphan}, ending{goesOn, "a=new tainted", ""},
 		},

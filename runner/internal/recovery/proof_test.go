@@ -88,7 +88,7 @@ func TestAnAddressHasRoomForOneObject(t *testing.T) {
 			e.Address = "aws_vm.a"
 			j.Put(journal.Run{ID: strconv.Itoa(i), Busy: true, Entries: []journal.Entry{e}})
 		}
-		if got := triage(j, tfstate.File{}); !slices.EqualFunc(got, tt.want, finding.is) {
+		if got := triage(j, tfstate.File{}, nil); !slices.EqualFunc(got, tt.want, finding.is) {
 			t.Errorf("%s: want the outcomes %d", journal.Encode(j), tt.want)
 		}
 	}

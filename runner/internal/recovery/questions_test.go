@@ -151,7 +151,7 @@ func TestReasonAdvisesNoMaskedUntaint(t *testing.T) {
 	r := &Recovery{Parts: Parts{Steps: &step.Runner{Console: console.New(io.Discard, false, slog.DiscardHandler)}}}
 	r.Steps.Console.Secrets.Add("hunter2")
 	var f finding
-	f.address, f.outcome = at, askAboutUndeletable(at, provenObject{})
+	f.address, f.outcome = at, askAboutUndeletable(provenObject{})
 	if why := r.whyStuck(f); !strings.Contains(why, "untaint ADDRESS`") {
 		t.Errorf("the reason is %q", why)
 	}

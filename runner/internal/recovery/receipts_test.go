@@ -64,7 +64,7 @@ func recoverByReceipts(resources []resource, receipts []attributes, stored []obj
 		run.Made[s.Address] = "finished"
 	}
 	j := journal.Journal{Runs: []journal.Run{run}}
-	found := triage(j, tfstate.File{})
+	found := triage(j, tfstate.File{}, nil)
 	d, got := newWorklist(j, found, tfstate.File{}, func(string) string { return inputs }), map[string]string{}
 	for range maxRounds {
 		d.spend(stored)
@@ -154,7 +154,7 @@ func TestSpentReceiptsLeaveTheJournal(t *testing.T) {
 	}
 	run := journal.Run{ID: "1", Entries: []journal.Entry{{Address: "aws_vm.a", Status: journal.Started}}, Receipts: []journal.Receipt{receipt("a"), receipt("b")}}
 	j := journal.Journal{Runs: []journal.Run{run}}
-	found := triage(j, tfstate.File{})
+	found := triage(j, tfstate.File{}, nil)
 	d := newWorklist(j, found, tfstate.File{}, func(string) string { return "" })
 	d.spend([]object.Stored{{Address: "aws_vm.b", Attributes: attributes{"name": "b"}}})
 	if diff := cmp.Diff(run.Receipts[:1], settled(d.withoutSpent(run), found, false).Receipts); diff != "" {
@@ -169,7 +169,7 @@ func TestEveryRetryStopsForAnObjectThatTheLogHides(t *testing.T) {
 	run.Entries = []journal.Entry{{Address: "aws_key.b", Status: journal.Started}}
 	for try := range 3 {
 		j := journal.Journal{Runs: []journal.Run{run}}
-		found := triage(j, tfstate.File{})
+		found := triage(j, tfstate.File{}, nil)
 		d := newWorklist(j, found, tfstate.File{}, func(string) string { return "" })
 		d.spend([]object.Stored{{Address: "aws_key.a"}})
 		found = concluded(&d, found)

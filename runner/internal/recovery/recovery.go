@@ -153,7 +153,7 @@ func (r *Recovery) unlessMasked(command string) string {
 // could not save. If the argument changes is true, it also imports the objects that the state lacks. That argument is
 // for an apply, a destroy and the operation recover. Recover returns an error if the operation cannot safely run now.
 func (r *Recovery) Recover(ctx context.Context, changes bool, run step.RunFunc) error {
-	defer r.Steps.Console.Remind("still recovering from an interrupted run")()
+	defer r.Steps.Console.Remind("still recovering what earlier runs may have left")()
 	err := r.recoverJournal(ctx, changes, run)
 	if err != nil {
 		return err
@@ -164,7 +164,7 @@ func (r *Recovery) Recover(ctx context.Context, changes bool, run step.RunFunc) 
 func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.RunFunc) error {
 	j, err := r.readAtRest(ctx, run)
 	if err != nil || !j.Pending() {
-		found := triage(j, tfstate.File{})
+		found := triage(j, tfstate.File{}, nil)
 		if err != nil || !changes {
 			r.report(found, changes, nil)
 			return err
@@ -292,7 +292,7 @@ func (r *Recovery) Restored(ctx context.Context, run step.RunFunc) error {
 	if err != nil {
 		return err
 	}
-	findings := func(j journal.Journal) []finding { return abandoned(triage(j, state)) }
+	findings := func(j journal.Journal) []finding { return abandoned(triage(j, state, nil)) }
 	r.report(findings(j), true, nil)
 	return r.settle(ctx, findings, true)
 }

@@ -26,7 +26,7 @@ func TestUnseenReplacementIsSoughtOnlyIfTheReceiptMustBeItsOwn(t *testing.T) {
 			{ID: "earlier", Entries: []journal.Entry{{Address: at, Status: journal.Unknown}}},
 			{ID: "killed", Busy: true, Entries: append(tt.others, replacement), Receipts: []journal.Receipt{{Provider: "aws", Type: tt.kind}}},
 		}}
-		found := triage(j, tfstate.File{Instances: map[string][]tfstate.Instance{at: {{ID: "old"}}}})
+		found := triage(j, tfstate.File{Instances: map[string][]tfstate.Instance{at: {{ID: "old"}}}}, nil)
 		if got := slices.ContainsFunc(found, func(f finding) bool { return f.address == at && f.is(sought) }); got != tt.want {
 			t.Errorf("%s: sought: %t", name, got)
 		}

@@ -46,9 +46,9 @@ func TestWhichTaintGoes(t *testing.T) {
 		receipts := []journal.Receipt{{Provider: "aws", Type: "aws_db_instance", Identifiers: f.receipt}}
 		j := journal.Journal{Runs: []journal.Run{{ID: "1", Lineage: f.lineage, Entries: []journal.Entry{f.entry}, Receipts: receipts}}}
 		state := tfstate.File{Instances: map[string][]tfstate.Instance{at: {{ID: "1", Tainted: true}}}}
-		j.Runs[0] = settled(j.Runs[0], triage(j, state), false) // a plan comes between
+		j.Runs[0] = settled(j.Runs[0], triage(j, state, nil), false) // a plan comes between
 		kept := false
-		for _, s := range newWorklist(j, triage(j, state), state, func(string) string { return "" }).stopped {
+		for _, s := range newWorklist(j, triage(j, state, nil), state, func(string) string { return "" }).stopped {
 			s.conclude(importPlan{changes: map[string]object.Change{at: f.change}, statuses: map[string]provider.Status{at: {Phase: f.phase}}})
 			kept = s.fate() == result.FateFound && !s.outcome.object.tainted
 		}
@@ -66,12 +66,12 @@ func TestAFailedPlanCostsNoReceipt(t *testing.T) {
 	}
 	j := journal.Journal{Runs: []journal.Run{run}}
 	state := tfstate.File{Instances: map[string][]tfstate.Instance{at: {{ID: "1", Tainted: true}}}}
-	w := newWorklist(j, triage(j, state), state, func(string) string { return "" })
+	w := newWorklist(j, triage(j, state, nil), state, func(string) string { return "" })
 	w.stopped[0].conclude(importPlan{errors: []runtime.Diagnostic{{}}})
 	w.spend([]object.Stored{{Address: at, Attributes: attributes{"id": "1"}}})
-	found := concluded(&w, triage(j, state))
+	found := concluded(&w, triage(j, state, nil))
 	j.Runs[0] = settled(w.withoutSpent(run), found, false)
-	if len(new(Recovery).stuck(found)) != 1 || !triage(j, state)[0].awaitsUntaint() {
+	if len(new(Recovery).stuck(found)) != 1 || !triage(j, state, nil)[0].awaitsUntaint() {
 		t.Errorf("want that the run stops, and the next one looks again: %s", journal.Encode(j))
 	}
 }

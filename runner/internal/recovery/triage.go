@@ -9,9 +9,9 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// triage returns the entries that the state does not account for. neverDestroyed has the addresses at which an apply
-// forgets a tainted object. An object that a stop has left tainted is not accounted for there.
-func triage(j journal.Journal, state tfstate.File, neverDestroyed ...string) (found []finding) {
+// triage returns the entries that the state does not account for. neverDestroys, which may be nil, reports whether an
+// apply forgets a tainted object at an address. An object that a stop has left tainted is not accounted for there.
+func triage(j journal.Journal, state tfstate.File, neverDestroys func(at string) bool) (found []finding) {
 	claimed := map[string]bool{}
 	named := map[[2]string]int{}
 	newest := map[string]string{}
@@ -32,8 +32,8 @@ func triage(j journal.Journal, state tfstate.File, neverDestroyed ...string) (fo
 	for _, run := range runs {
 		for _, e := range run.BegunFirst() {
 			f, needsCare := decode(run, e, state)
-			f.neverDestroyed = slices.Contains(neverDestroyed, e.Address)
-			if !needsCare && !(f.neverDestroyed && e.Stopped && f.open() && state.Tainted(e.Address)) {
+			f.neverDestroyed = f.open() && !e.StateOnly() && neverDestroys != nil && neverDestroys(e.Address)
+			if !needsCare && !(f.neverDestroyed && e.Stopped && state.Tainted(e.Address)) {
 				continue
 			}
 			// An address has room for only one object, so only its newest create is searched for.

@@ -90,7 +90,7 @@ func TestWhatWasInFlightStaysFirst(t *testing.T) {
 	}}
 	madeAgain := tfstate.File{Instances: map[string][]tfstate.Instance{"vm.never": {{ID: "1"}}, "vm.later": {{ID: "2"}}, "vm.begun": {{ID: "3"}}}}
 	for _, state := range []tfstate.File{{}, madeAgain} {
-		found := triage(j, state)
+		found := triage(j, state, nil)
 		for i, run := range j.Runs {
 			j.Runs[i] = settled(run, found, true)
 		}

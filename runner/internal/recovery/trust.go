@@ -74,7 +74,8 @@ func (r *Recovery) judgeTrust(ctx context.Context, j journal.Journal) (err error
 // record is [doubted], a logical resource with an interrupted provisioner is not removed from the state, because
 // somebody may have finished it by hand. It gets the question that a real resource gets (provisioner.go).
 func (r *Recovery) triage(j journal.Journal, state tfstate.File) []finding {
-	found := triage(j, state, r.neverDestroyed(j)...)
+	// A destroy forgets a half-made object just as it would have forgotten the complete one.
+	found := triage(j, state, func(at string) bool { return !r.Destroys && r.Root.NeverDestroys(at) })
 	for i, f := range found {
 		found[i].trust = r.trust[f.run]
 		if f.awaitsRemoval() && found[i].trust == doubted {

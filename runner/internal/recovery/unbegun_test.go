@@ -41,7 +41,7 @@ func TestWhatCannotHaveBegunIsDropped(t *testing.T) {
 			run.Entries = append(run.Entries, journal.Entry{Address: at, Status: journal.Planned})
 		}
 		j := journal.Journal{Runs: []journal.Run{run}}
-		found := triage(j, tfstate.File{})
+		found := triage(j, tfstate.File{}, nil)
 		w := newWorklist(j, found, tfstate.File{}, func(string) string { return "same" })
 		w.graph = g
 		for at, reached := range tt.outcomes {

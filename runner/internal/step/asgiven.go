@@ -29,7 +29,7 @@ func (c *Caller) runWitnessed(ctx context.Context, rt *runtime.Runtime, step Com
 	rt.Command, rt.Echo = c.Command, c.Queue.To(c.Out)
 	rt.Env.Vars = slices.Concat(c.Environ, rt.Env.Vars) // the runner's own commands lack TF_CLI_ARGS
 	exit, output, err := rt.Run(ctx, nil, text)
-	if err == nil && exit.Signal == 0 && exit.Code == 0 && step.Witness.NeedsNoTotals() {
+	if err == nil && exit.Code == 0 && step.Witness.NeedsNoTotals() {
 		output.Concluded = true
 	}
 	if exit.Signal == 0 && !exit.Asked {

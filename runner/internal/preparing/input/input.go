@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/hashicorp/hcl/v2"
+
 	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/internal/preparing/reach"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
@@ -50,6 +52,8 @@ type Root struct {
 	backend        string           // the backend's type; empty until it is known
 	values         root.Inputs      // the variables' values; cleared by [Root.InspectModules]
 	runtime        *runtime.Runtime // nil until it is needed
+
+	resources map[string]hcl.Blocks // the resource blocks that [Root.lifecycle] has read, by the start of their addresses
 
 	maskedByName []string   // the variables that are masked only for their name; set by [Root.InspectModules]
 	namedInHome  reach.Home // the paths below ~ that the modules name; set by [Root.InspectModules]

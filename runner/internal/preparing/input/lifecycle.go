@@ -44,19 +44,28 @@ func (r *Root) NeverDestroys(at string) (isSet bool) {
 // lifecycle returns what a resource's lifecycle blocks have for an argument, with those of override files last. It also
 // returns the start of the addresses in the resource's module.
 func (r *Root) lifecycle(at, argument string) (module string, values []hcl.Expression) {
+	if r.resources == nil {
+		r.resources = map[string]hcl.Blocks{}
+	}
 	var calls []string
 	names := strings.Split(address.WithoutKeys(at), ".")
 	for ; len(names) > 2; names = names[2:] {
 		calls, module = append(calls, names[1]), module+"module."+names[1]+"."
 	}
-	for _, file := range hclfile.OverridesLast(configFiles(r.moduleDirs()[strings.Join(calls, ".")])) {
-		resources, _ := hclfile.Blocks(file, resourceBlocks) // the runtime reports an error
-		for _, resource := range resources {
-			content, _, _ := resource.Body.PartialContent(metaBlocks)
-			for _, block := range content.Blocks {
-				if value := hclfile.Argument(block.Body, argument); value != nil && slices.Equal(resource.Labels, names) {
-					values = append(values, value)
-				}
+	if r.resources[module] == nil { // a recovery may ask about thousands of addresses
+		for _, file := range hclfile.OverridesLast(configFiles(r.moduleDirs()[strings.Join(calls, ".")])) {
+			blocks, _ := hclfile.Blocks(file, resourceBlocks) // the runtime reports an error
+			r.resources[module] = append(r.resources[module], blocks...)
+		}
+	}
+	for _, resource := range r.resources[module] {
+		if !slices.Equal(resource.Labels, names) {
+			continue
+		}
+		content, _, _ := resource.Body.PartialContent(metaBlocks)
+		for _, block := range content.Blocks {
+			if value := hclfile.Argument(block.Body, argument); value != nil {
+				values = append(values, value)
 			}
 		}
 	}

@@ -69,7 +69,7 @@ func (r *recording) hearWitnesses(ctx context.Context, c *step.Command) (end fun
 	})
 	return func() {
 		closeLog()
-		r.note(func() { r.unlogged = c.Witness.Unlogged() })
+		r.note(func() { r.unlogged = c.Witness.Unlogged })
 		switch {
 		case r.Steps.Stop.Cause() != nil: // a stop may come between the two
 		case len(r.lone) > 0:

@@ -11,6 +11,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step/witness"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/runtime"
 )
 
 func TestOpenCreateWithOneWitnessIsUnknown(t *testing.T) {
@@ -142,4 +143,18 @@ func TestCreateThatNoPlanHasAnnouncedIsUnknownWhileItIsOpen(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The runner knows nothing of a saved plan that it cannot read, but the runtime announces its changes.
+func TestAnnouncementsWithoutASummaryCount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, vpc := newApply(t, "other", terraform), runtime.Resource{Addr: "aws_vpc.a"}
+		defer a.Record(t.Context(), &a.command)(step.Outcome{}, Ending{})
+		for _, see := range a.command.Watch {
+			see(runtime.Event{Type: "apply_start", Hook: &runtime.Hook{Resource: vpc, Action: plan.Create}}, &runtime.Output{Planned: []runtime.Change{{Resource: vpc, Action: plan.Create}}})
+		}
+		if run, _ := a.stored(t); run.Entries[0].Status != journal.Started {
+			t.Errorf("the journal has %+v", run.Entries)
+		}
+	})
 }

@@ -61,7 +61,7 @@ func TestFailureIsUnloggedOnlyIfTheLogNeverShowsIt(t *testing.T) {
 		_, _ = h.Write([]byte(c.early))
 		h.End(true)
 		_, _ = h.Write([]byte(c.late))
-		if got := strings.Join(slices.Collect(maps.Keys(h.Unlogged())), " "); got != c.want {
+		if got := strings.Join(slices.Collect(maps.Keys(h.Unlogged)), " "); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}
