@@ -28,7 +28,14 @@ func TestLocal(t *testing.T) {
 			check(t, err)
 
 			s.env = append(s.env, "CAPTF_BIN="+runtime.Path)
-			s.run(0, "captf-runner run --local --module envs/prod --op apply --expect-plan "+last.Plan.Hash)
+			apply := "captf-runner run --local --module envs/prod --op apply"
+			if tools.Default(t, runtime.Name).Since("terraform", "1.16") {
+				// Its terraform_data has a further attribute, so the plan is another one, as after an upgrade of a provider.
+				s.run(result.ExitPerson, apply+" --expect-plan "+last.Plan.Hash)
+			} else {
+				apply += " --expect-plan " + last.Plan.Hash
+			}
+			s.run(0, apply)
 
 			after := history()
 			if added := len(after) - len(before); added < 1 || !reflect.DeepEqual(after[added:], before) {

@@ -36,7 +36,7 @@ func TestScript(t *testing.T) {
 		killed := s.start(begin + planAndApply)
 		reached(killed)
 		killed.awaitJournal(restsAt("probe_file.second"))
-		s.run(3, begin+planAndApply).says("Error acquiring the state lock", "pod "+killed.name+" still has the state after -lock-timeout")
+		s.run(3, begin+planAndApply).says("Error acquiring the state lock", "pod "+killed.name+" still has the state after --lock-timeout")
 		killed.kill()
 		open()
 

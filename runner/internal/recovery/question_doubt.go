@@ -49,7 +49,7 @@ func (r *Recovery) harmOfAccepting(f finding) string {
 	}
 	c := a.shown
 	switch {
-	case isReplaced(c, r.Steps.Args.Replace), len(c.Replacing) > 0, c.Provisioned, a.entry.Provisioning, a.byName && provider.CutOff(a.kind(), c.Before):
+	case isReplaced(c, r.Steps.Args.Replace), len(c.Replacing) > 0, c.Provisioned, a.entry.Provisioning:
 		return acceptingReplaces
 	case c.StopsFor() != "":
 		return "an apply would stop this machine to change its " + c.StopsFor() + ", and " + acceptingStops

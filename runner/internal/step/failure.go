@@ -200,13 +200,11 @@ func (r *Runner) moduleOf(file string) string {
 
 // adviceByClass tells the user what to do about each class of failure.
 var adviceByClass = map[runtime.Failure]string{
-	runtime.FailureConfig:   "correct the module or its inputs",
-	runtime.FailureProvider: "a provider refused or failed: see its message",
-	runtime.FailureLocked:   "another run holds the lock: try again when it is free",
-	runtime.FailureLockLost: "somebody released the lock of this run while it was working; the state was saved",
-	runtime.FailureRBAC:     "grant the ServiceAccount the verb and resource that the message names",
-	runtime.FailureCredentials: "the state server refused the user or the password: " +
-		"correct them in the backend's settings, or grant this user access",
+	runtime.FailureConfig:     "correct the module or its inputs",
+	runtime.FailureProvider:   "a provider refused or failed: see its message",
+	runtime.FailureLocked:     "another run holds the lock: try again when it is free",
+	runtime.FailureLockLost:   "somebody released the lock of this run while it was working; the state was saved",
+	runtime.FailureRBAC:       "grant the ServiceAccount the verb and resource that the message names",
 	runtime.FailureQuota:      "raise the quota that the message names, or remove what is not needed",
 	runtime.FailureRegistry:   "a registry or the server of a module did not answer: try again later",
 	runtime.FailureBackend:    "the backend could not be reached, try again later",
@@ -269,6 +267,9 @@ func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 		return "the API server rejected the token, which may have expired: give the run a valid one"
 	case class == runtime.FailureCredentials && !strings.Contains(o.Output.Tail(), "HTTP "):
 		return "the backend denied a request: give the run credentials that may read and write the state and its lock"
+	case class == runtime.FailureCredentials:
+		return "the state server refused the user or the password: correct them in " +
+			r.Hints.Either("--backend-config or CAPTF_BACKEND_CONFIG", "the backend's settings") + ", or grant this user access"
 	case staleDigest().MatchString(printed):
 		return "the digest in the DynamoDB lock table is not that of the state in S3, as after a kill between the two writes: " +
 			"once no run is under way, delete the item whose LockID is BUCKET/KEY-md5 from that table, and run again"
