@@ -56,7 +56,12 @@ func TestEndPlugins(t *testing.T) {
 	defer file.Close()
 	script := holder(t, file, "A=TF_PLUGIN_MAGIC_COOKIE=1", "sleep", "1000")
 	runtime := holder(t, file, "A=1", "bash", "-c", "TF_PLUGIN_MAGIC_COOKIE=1 cat <(sleep 1000 3>&-) & wait")
-	untilHolders(t, file.Name(), "bash", "cat", "sleep")
+	// A process gets its new name a moment before its new environment can be read.
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+		if slices.ContainsFunc(untilHolders(t, file.Name(), "bash", "cat", "sleep"), func(h Holder) bool { return h.plugin }) {
+			break
+		}
+	}
 
 	if ended := EndPlugins(file.Name()); len(ended) > 0 {
 		t.Errorf("%+v was ended beside its runtime", ended)

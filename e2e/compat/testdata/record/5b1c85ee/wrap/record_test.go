@@ -36,7 +36,7 @@ func (s *site) pack(fixture string) {
 	command := "captf state recover -o json -n " + s.namespace + " --suffix " + strings.TrimPrefix(leases.Items[0].Name, "captf-pod-")
 	for name, content := range map[string]any{
 		"objects.json": map[string]any{"Secrets": secrets.Items, "Leases": leases.Items},
-		"answers.json": []map[string]string{{"Command": command, "Stdout": s.captf(command)}},
+		"answers.json": []map[string]string{{"Command": command, "Stdout": s.captf(command + " 2>" + s.path("notes"))}},
 	} {
 		text, err := json.MarshalIndent(content, "", " ")
 		s.check(err)
