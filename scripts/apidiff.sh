@@ -21,6 +21,7 @@ releases=(
 	0638ff915ad5a275b4487336871607b8c1415ebc
 	fa2ff6da200ad782bbdba2a7d0d8aec988619e08
 	5b1c85eef42d0ada7f4358e8c8e3fa3f6bb0dd2e
+	97e0cc1635850987eb3d3f1b44d62e7ba4d79183
 )
 [ "${FULL:-0}" != 0 ] || releases=("${releases[-1]}")
 
