@@ -11,6 +11,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 )
 
 // A cluster that does not answer is one finding, and gets only one request: each further one may

@@ -18,6 +18,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
+
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 )
 
 // TestSources reads the same image from every kind of source.

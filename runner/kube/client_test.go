@@ -14,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 	"github.com/captf/captf-runner/runner/kube"
 )
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"unicode"
 
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/store"
 	"github.com/captf/captf-runner/runner/statesrv/store/memory"

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 )
 
 // Token is the password that [Repos.Handler] accepts, for any user. It has characters that need escaping in a URL and

@@ -18,6 +18,7 @@ import (
 	"github.com/captf/captf-runner/internal/test/child"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 )
 
 // Stack is the text of a root module with a network, two instances and a load balancer.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/state/home"
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 	"github.com/captf/captf-runner/runner/internal/backend"
 	httpbackend "github.com/captf/captf-runner/runner/internal/backend/http"
 	"github.com/captf/captf-runner/runner/internal/local"

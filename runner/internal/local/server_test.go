@@ -14,6 +14,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/home"
 	"github.com/captf/captf-runner/internal/test/filetest"
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/test/pki"
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 

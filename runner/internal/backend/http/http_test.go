@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/statesrv"

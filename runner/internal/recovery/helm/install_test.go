@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/kube"
 )

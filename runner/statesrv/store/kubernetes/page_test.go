@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 	"github.com/captf/captf-runner/runner/kube"
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )

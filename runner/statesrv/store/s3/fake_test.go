@@ -15,6 +15,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 )
 
 // fake is a server for the objects of one bucket. It has faults that a real server does not produce

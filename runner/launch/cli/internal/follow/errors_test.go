@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/kube/viaproxy"
+	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
 )
 
 func TestWaitingCuresNeitherACertificateNorAProxysRule(t *testing.T) {
