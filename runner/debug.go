@@ -74,6 +74,7 @@ func (o Options) forDebugging() Options {
 		Stack: o.Stack, Backend: o.Backend, BackendConfig: o.BackendConfig, OwnBackend: o.OwnBackend, Workspace: o.Workspace,
 		VarFiles: o.VarFiles, Vars: o.Vars, HideVars: o.HideVars, PassEnv: o.PassEnv, CLIConfig: o.CLIConfig,
 		InitRetries: o.InitRetries, DebugLog: o.DebugLog, PlanJSON: o.PlanJSON, Policy: o.Policy,
+		LockTimeout: o.LockTimeout, // it also says how long a slow backend may take
 	}
 }
 

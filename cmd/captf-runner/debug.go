@@ -27,7 +27,8 @@ Prepare the root as run does, but on a local copy of the state. Then print its p
 such as sh or tofu console. With --op destroy, the plan is that of a destroy. Edits in --workdir are kept.
 
 It takes no lock and writes no state, and the runtime refuses to apply. So the flags for locks, approvals,
-recovery, results and events have no effect. TF_LOG, --debug-log, --plan-json and --policy work.
+recovery, results and events have no effect. TF_LOG, --debug-log, --plan-json and --policy work, and
+--lock-timeout only limits the wait for a silent backend.
 
 captf debug writes the script, or prints the pod, in which this repeats a Job.
 `

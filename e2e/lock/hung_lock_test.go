@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -130,4 +131,39 @@ func late(next http.Handler) http.Handler {
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+// Debug has the patience of a run, and ends with its error. The rows are not parallel tests, of which only a few run at
+// once.
+func TestDebugOnASlowOrSilentStore(t *testing.T) {
+	t.Parallel()
+	var rows sync.WaitGroup
+	defer rows.Wait()
+	row := func(name string, code int, text string, prepare func(*testing.T) *harness.Fixture) {
+		rows.Go(func() {
+			t.Run(name, func(t *testing.T) {
+				f := prepare(t)
+				f.Timeout = mostSilent
+				if o := f.Debug(t, code, "--lock-timeout", "1"); !strings.Contains(o.Stdout+o.Stderr, text) {
+					t.Errorf("want %q:\n%s", text, o)
+				}
+			})
+		})
+	}
+	for _, runtime := range tools.EitherRuntime(t) {
+		row("slow/"+runtime.Name, 0, "2 to add", func(t *testing.T) *harness.Fixture {
+			return harness.New(t, runtime, func(t *testing.T, f *harness.Fixture) harness.Backend {
+				return harness.Asked{Served: harness.Serve(t, f, func(h http.Handler) http.Handler { return late(late(h)) })}
+			})
+		})
+		for _, silent := range silentStores() {
+			if silent.step == "init" {
+				row(silent.name+"/"+runtime.Name, result.ExitRetry, "the backend does not answer a request", func(t *testing.T) *harness.Fixture {
+					f, faults := silent.store(t, runtime)
+					faults.Harms(silent.harm)
+					return f
+				})
+			}
+		}
+	}
 }

@@ -54,7 +54,9 @@ func TestDebugOnlyReadsTheCluster(t *testing.T) {
 	if _, err := secrets.Update(t.Context(), damaged, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	wantDebug(t, f, 4, damaged.Name)
+	if o := f.Debug(t, 4); !strings.Contains(o.Stderr, damaged.Name) || !strings.Contains(o.Stderr, "restore a backup") {
+		t.Errorf("want the Secret and the way out:\n%s", o)
+	}
 	if err := secrets.Delete(t.Context(), damaged.Name, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/text/advice"
@@ -21,10 +22,19 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // ErrUnanswered means that a request was accepted, and no answer came.
 var ErrUnanswered = errors.New("the backend does not answer")
+
+// Unanswered adds [ErrUnanswered] to the error of a request that has timed out.
+func Unanswered(err error) error {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("%w a request: %w", ErrUnanswered, err)
+	}
+	return err
+}
 
 // ErrOvertaken means that a save would undo the work of another run.
 var ErrOvertaken = errors.New(advice.Overtaken)
@@ -76,6 +86,16 @@ type State struct {
 	Chunks    int
 	// Unreadable is true if the Secrets do not form a state. Verdict then names no way out, since that depends on the run.
 	Unreadable bool
+}
+
+// Advised returns the Verdict, with the way out for a state that cannot be read.
+func (s State) Advised(hints failure.Hints) error {
+	if !s.Unreadable || failure.ReasonOf(s.Verdict) != result.ReasonStateDamaged {
+		return s.Verdict
+	}
+	return failure.New(result.ReasonStateDamaged, "", fmt.Errorf("%w: %s", s.Verdict, hints.Either(
+		"restore a backup with the operation restore, which keeps the damaged bytes",
+		"run captf-runner run --op recover --unlock-stale on this state, which mends it if a killed apply has torn it")))
 }
 
 // Secrets is implemented by a backend whose state is in Kubernetes Secrets. The runner can copy and overwrite those

@@ -51,7 +51,7 @@ func (w *watchdog) watch(ctx context.Context, limit time.Duration) {
 			w.out.opened()
 			return
 		}
-		err := w.judge(w.foreign(ctx), before, now)
+		err := w.judge(w.foreign != nil && w.foreign(ctx), before, now)
 		if err != nil && w.out.stillOpening() {
 			w.log.Warn("the step has waited too long: asking it to stop", "why", err)
 			w.giveUp(err)

@@ -124,3 +124,17 @@ func TestStepThatWaitsForTheRelayIsNotGivenUp(t *testing.T) {
 		}
 	})
 }
+
+// The commands of debug have no [Observer].
+func TestStepWithoutAnObserverIsWatched(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, w, got := watched(t, false, waits())
+		w.foreign = Observer{}.Foreign
+		w.begin(ctx, time.Second)
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		if want := (given{time.Second + unansweredTime, backend.ErrUnanswered}); *got != want {
+			t.Errorf("given up %+v, want %+v", *got, want)
+		}
+	})
+}

@@ -26,7 +26,7 @@ func (b *Backend) Snapshot(ctx context.Context) ([]byte, error) {
 		return nil, err
 	}
 	found, err := b.Inspect(ctx, func(*lock.Info) bool { return true })
-	if err := cmp.Or(err, found.Verdict); err != nil {
+	if err := cmp.Or(err, found.Advised(failure.Hints{})); err != nil {
 		return nil, err
 	}
 	compressed, err := b.Relayed(true).Load(ctx)

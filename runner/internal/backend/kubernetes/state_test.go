@@ -214,6 +214,14 @@ func TestSnapshotIsNeverAWrongState(t *testing.T) {
 	}
 }
 
+func TestSnapshotOfATornStateNamesTheRestore(t *testing.T) {
+	c := newCluster(t)
+	withTornState(c)
+	if _, err := c.Snapshot(t.Context()); err == nil || !strings.Contains(err.Error(), "with the operation restore") {
+		t.Error(err)
+	}
+}
+
 func TestSnapshotOfAStateWithoutAStack(t *testing.T) {
 	c := newCluster(t)
 	want := stateOf(1, "l")

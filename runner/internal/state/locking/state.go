@@ -47,15 +47,13 @@ func (t *Tracker) inspect(ctx context.Context, name string) (backend.State, erro
 	ctx, cancel := t.steps.Stop.Context(ctx)
 	defer cancel()
 	for {
-		state, err := t.advised(ctx, t.isStale)
-		if errors.Is(err, context.DeadlineExceeded) {
-			err = fmt.Errorf("%w a request: %w", backend.ErrUnanswered, err)
-		}
+		state, err := t.backend.Inspect(ctx, t.isStale)
+		state.Verdict = state.Advised(t.steps.Hints)
 		switch {
 		case t.steps.Stop.Cause() != nil:
 			return state, failure.Interrupted(t.steps.Stop, name, "not started")
 		case err != nil:
-			return state, t.failed(name, failure.Request("", fmt.Errorf("the state could not be checked: %w", err)))
+			return state, t.failed(name, failure.Request("", fmt.Errorf("the state could not be checked: %w", backend.Unanswered(err))))
 		case state.Writer == nil:
 			return state, nil
 		}
@@ -66,17 +64,6 @@ func (t *Tracker) inspect(ctx context.Context, name string) (backend.State, erro
 	}
 }
 
-// advised is [backend.Backend.Inspect], but adds the way out for a state that cannot be read.
-func (t *Tracker) advised(ctx context.Context, dead func(*lock.Info) bool) (backend.State, error) {
-	state, err := t.backend.Inspect(ctx, dead)
-	if state.Unreadable && failure.ReasonOf(state.Verdict) == result.ReasonStateDamaged {
-		state.Verdict = failure.New(result.ReasonStateDamaged, "", fmt.Errorf("%w: %s", state.Verdict, t.steps.Hints.Either(
-			"restore a backup with the operation restore, which keeps the damaged bytes",
-			"run captf-runner run --op recover --unlock-stale on this state, which mends it if a killed apply has torn it")))
-	}
-	return state, err
-}
-
 // recheckTime limits a look at the state after a failed command.
 const recheckTime = 15 * time.Second
 
@@ -85,11 +72,11 @@ const recheckTime = 15 * time.Second
 func (t *Tracker) Recheck(ctx context.Context) error {
 	ctx, cancel := timeout.Share(ctx, t.steps.Stop, recheckTime, timeout.RequestShare)
 	defer cancel()
-	state, err := t.advised(ctx, t.child.left)
+	state, err := t.backend.Inspect(ctx, t.child.left)
 	if state.Writer != nil {
 		return fmt.Errorf("somebody may be writing the state: %s", state.Writer)
 	}
-	return cmp.Or(err, state.Verdict)
+	return cmp.Or(err, state.Advised(t.steps.Hints))
 }
 
 // pushSlack is how much larger a compressed state may get when a runtime writes it anew.
