@@ -5,11 +5,13 @@ package wrap
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/journal"
 )
 
 // withOwnError is a shim that ends each failure with an error of its own, and with exit code 1. If the gate "kill" exists,
@@ -47,6 +49,39 @@ func TestKillBehindAShimWithAnErrorOfItsOwn(t *testing.T) {
 			})
 		})
 	}
+}
+
+// No create is open at the kill, so the shim's error passes for the runtime's own.
+func TestKillDuringADeleteBehindAShim(t *testing.T) {
+	const root = probeProvider + `
+variable "name" {}
+resource "probe_file" "a" {
+  for_each = toset([var.name])
+  path     = "${var.world}/${each.key}"
+  content  = "a"
+}`
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		bareAndWrapped(t, runtime, scriptRepo("kubernetes", root), func(s *site) []string {
+			s.useShim(withOwnError)
+			s.flags = []string{"--checkpoint=false", "--search-delay=1ms"}
+			apply := opening("kubernetes") + "$TF apply -auto-approve -var name="
+			s.run(0, apply+"old")
+			if !s.isBare {
+				reached, open := s.gate("before-delete-old")
+				p := s.start(apply + "new")
+				reached(p)
+				p.awaitJournal(func(j journal.Journal) bool {
+					return len(j.Runs) > 0 && slices.ContainsFunc(j.Runs[0].Entries, func(e journal.Entry) bool { return e.Status == journal.Created })
+				})
+				s.write(s.path("gates/kill"), "runtime")
+				p.wait()
+				open()
+			}
+			s.run(0, apply+"new").isProtected()
+			s.wantNothingLeft()
+			return s.calls()
+		})
+	})
 }
 
 // The error of a delete names no resource, and this shim hides the log that would.

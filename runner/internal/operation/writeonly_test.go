@@ -35,6 +35,7 @@ func TestApplyWarnsIfOnlyOneHolderGetsTheNewSecret(t *testing.T) {
 	}{
 		"an update": {func(s *stack, _ *runtime.Output) { sendOne(s) }, bothHolders},
 		"a create":  {func(_ *stack, out *runtime.Output) { out.Changes[0].Action = plan.Create }, bothHolders},
+		"a store":   {func(s *stack, _ *runtime.Output) { sendOne(s) }, "unless one is a terraform_data"}, // the graph cannot show that
 		"no graph":  {func(s *stack, _ *runtime.Output) { sendOne(s); s.Graph = "" }, "could not check"},
 		"no state":  {func(s *stack, _ *runtime.Output) { s.State = []byte("damaged") }, "could not check"},
 	} {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/witness"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -77,6 +78,31 @@ func TestRunThatReleasesTheLockOfItsKilledChildRecordsTheStatesVersion(t *testin
 			s.end(step.Outcome{Exit: runtime.Exit{Signal: syscall.SIGKILL}, Output: output}, Ending{ReleasedLock: released})
 			if run, _ := s.stored(t); (run.Trusted.Lineage == "ours") != released {
 				t.Errorf("released %t: the journal has %+v", released, run)
+			}
+		})
+	}
+}
+
+// The error with which a caller's own apply has ended may be that of a script around a killed runtime.
+func TestCreatesStayInTheJournalIfTheRunnerHasReleasedTheLock(t *testing.T) {
+	for name, c := range map[string]struct {
+		witness *witness.Reader
+		ending  Ending
+		stays   bool
+	}{
+		"released":            {&witness.Reader{}, Ending{ReleasedLock: true}, true},
+		"an ordinary failure": {&witness.Reader{}, Ending{}, false},
+		"pushed":              {&witness.Reader{}, Ending{ReleasedLock: true, State: result.State{Saved: result.SavedPushed}}, false},
+		"with -json":          {nil, Ending{ReleasedLock: true}, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := startStep(t)
+			s.recording.Backend = &secrets{}
+			s.create("apply_start", "aws_vpc.a")
+			s.create("apply_complete", "aws_vpc.a")
+			s.end(step.Outcome{Command: step.Command{Witness: c.witness}, Exit: runtime.Exit{Code: 1}, Output: &runtime.Output{Concluded: true}}, c.ending)
+			if bytes.Contains(s.data, []byte("aws_vpc.a")) != c.stays {
+				t.Errorf("%s: the journal has %s", name, s.data)
 			}
 		})
 	}

@@ -76,7 +76,7 @@ func (r *recording) hearWitnesses(ctx context.Context, c *step.Command) (end fun
 			r.Steps.Console.Warn("a create has shown in only one of the runtime's output and its log, as behind a script that changes them: " +
 				"after a kill, a recovery would have to ask you")
 		case len(r.unlogged) > 0:
-			r.Steps.Console.Warn("a change has failed, and the runtime's log has not shown that: after a kill, a recovery could take a failed create for a running one")
+			r.Steps.Console.Warn("a create has failed, and the runtime's log has not shown that: after a kill, a recovery could take a failed create for a running one")
 		}
 	}
 }
