@@ -14,6 +14,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
 
@@ -218,4 +219,56 @@ func TestOnlyTheCancelOfARunningApplyEndsItsWait(t *testing.T) {
 			t.Errorf("after the cancel of a %s: %+v", tt.op, record.CutOff)
 		}
 	}
+}
+
+// stopPod deletes a Job's pod, which stays because no kubelet confirms its end.
+func (t *terminal) stopPod(job string, finalizers ...string) {
+	t.Helper()
+	template := t.jobNamed(job).Spec.Template
+	template.Name, template.Finalizers, template.Spec.NodeName = job+"-a1b2c", finalizers, "node"
+	pods := t.client.CoreV1().Pods(t.namespace)
+	_, err := pods.Create(t.Context(), &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}, metav1.CreateOptions{})
+	t.ok(err)
+	t.ok(pods.Delete(t.Context(), template.Name, metav1.DeleteOptions{}))
+}
+
+// e2e/cluster has the real Job controller, which takes its finalizer off the pod of a suspended Job.
+func TestCancelEndsAJobThatWouldNotCountTheEndOfItsPod(t *testing.T) {
+	begin := func(t *testing.T, finalizers ...string) (*terminal, string) {
+		term := setUp(t)
+		term.intercept(func(r *http.Request, next http.RoundTripper) (*http.Response, error) { return next.RoundTrip(r) })
+		term.must(0, term.args("apply", "--detach")...)
+		job := term.job()
+		term.stopPod(job, finalizers...)
+		return term, job
+	}
+	t.Run("suspended", func(t *testing.T) {
+		term, job := begin(t)
+		_, err := term.client.BatchV1().Jobs(term.namespace).Patch(t.Context(), job, types.MergePatchType, []byte(`{"spec":{"suspend":true}}`), metav1.PatchOptions{})
+		term.ok(err)
+		term.must(0, "cancel", job)
+		term.wantJobs(0)
+
+		term.clear()
+		ended := term.begin(term.args("apply", "--detach")...)
+		term.awaitText(job)
+		term.wantJobs(0)
+		term.ok(term.client.CoreV1().Pods(term.namespace).Delete(t.Context(), job+"-a1b2c", metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))}))
+		term.code(ended, 0)
+	})
+	t.Run("resumed", func(t *testing.T) {
+		term, job := begin(t)
+		term.must(0, "cancel", job)
+		if deadline := *term.jobNamed(job).Spec.ActiveDeadlineSeconds; deadline != 0 {
+			t.Errorf("the Job may start another pod within %d s", deadline)
+		}
+	})
+	t.Run("a second cancel", func(t *testing.T) {
+		term, job := begin(t, batchv1.JobTrackingFinalizer)
+		before := term.jobNamed(job).Generation
+		term.must(0, "cancel", job)
+		if term.jobNamed(job).Generation != before {
+			t.Error("the Job's spec has changed")
+		}
+	})
 }
