@@ -253,6 +253,7 @@ func TestLaunchGoesOnIfANodeRefusesThePod(t *testing.T) {
 	}
 	apply(0, rejected("OutOfcpu", 0), rejected("NodeShutdown", 0), rejected("Evicted", 0), jobtest.Succeeded)
 	term.says(term.err, "was refused by its node", "retry 3 of 3")
+	apply(0, rejected("VolumeAttachmentLimitExceeded", 0), jobtest.Succeeded)
 	apply(1, rejected("SysctlForbidden", 0)) // the next node would do the same
 	apply(3, rejected("OutOfcpu", 2))        // it had run before its kubelet restarted
 }
