@@ -108,10 +108,16 @@ func lost(want, got *Result) (some, all []bool) {
 		}
 		return 1
 	}
+	isRefused := want.Error.Kind == KindBlocked || want.Error.Kind == KindPlanChanged
+	if !isRefused {
+		add(len(want.Plan.Resources), len(got.Plan.Resources))
+	}
 	add(count(want.Changes), count(got.Changes))
 	add(len(want.Error.Resources), len(got.Error.Resources))
 	add(len(Tail(want.Error.Tail)), len(got.Error.Tail))
-	add(len(want.Plan.Resources), len(got.Plan.Resources))
+	if isRefused {
+		add(len(want.Plan.Resources), len(got.Plan.Resources))
+	}
 	add(len(want.Drift.Resources), len(got.Drift.Resources))
 	add(len(want.Steps), len(got.Steps))
 	return some, all
@@ -130,9 +136,16 @@ func checkOrder(t *testing.T, want, got *Result) {
 
 // Together, these sizes end at every part.
 func TestEncodeOrder(t *testing.T) {
+	for _, kind := range []Kind{KindStep, KindBlocked, KindPlanChanged} {
+		t.Run(string(kind), func(t *testing.T) { testEncodeOrder(t, kind) })
+	}
+}
+
+func testEncodeOrder(t *testing.T, kind Kind) {
 	reached := map[int]bool{}
 	for n := range 120 {
 		r := full(n)
+		r.Error.Kind = kind
 		got := decode(t, Encode(r))
 		checkOrder(t, r, got)
 		some, _ := lost(r, got)
@@ -190,6 +203,7 @@ func TestEncodeOrderOfTheLast(t *testing.T) {
 // removes only the changes.
 func TestEncodeStops(t *testing.T) {
 	r := full(3)
+	r.Plan.Resources = nil
 	r.Image.Ref += strings.Repeat("x", MaxSize-len(Encode(r)))
 	if doc := Encode(r); len(doc) != MaxSize || decode(t, doc).Changes == nil {
 		t.Errorf("%d bytes, changes %v, want all of %d", len(doc), decode(t, doc).Changes, MaxSize)

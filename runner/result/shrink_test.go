@@ -40,3 +40,14 @@ func TestListTakesItsRoomFromTheSteps(t *testing.T) {
 		}
 	}
 }
+
+func TestLongPlanYieldsToTheErrorAndTheChanges(t *testing.T) {
+	r := &Result{Op: "apply", Plan: full(100).Plan, Changes: &Changes{Add: 100}}
+	if got := decode(t, Encode(r)); got.Changes == nil || len(got.Plan.Resources) == 0 {
+		t.Errorf("a success has the changes %v, and %d resources", got.Changes, len(got.Plan.Resources))
+	}
+	r.Error = full(2).Error
+	if got := decode(t, Encode(r)); got.Error.Tail != Tail(r.Error.Tail) || len(got.Error.Resources) != 2 {
+		t.Errorf("a failure has the error %+v", got.Error)
+	}
+}
