@@ -19,7 +19,8 @@ rules:
   - apiGroups: [""]
     resources: [events, configmaps]
     verbs: [create]
-  # For wrap, --stack and --unlock-stale: to see whether the pod that holds the lock has ended.
+  # For wrap, --stack and --unlock-stale: to see whether the pod that holds the lock has ended. And for a pod with more
+  # than three containers: to see how much of its result the kubelet keeps.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get]

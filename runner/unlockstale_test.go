@@ -206,7 +206,7 @@ func TestStopTimeoutFitsTheGracePeriod(t *testing.T) {
 	}
 }
 
-func TestRunWithoutTheFlagAsksForNoPodAndReleasesNothing(t *testing.T) {
+func TestRunWithoutTheFlagAsksForNoOtherPodAndReleasesNothing(t *testing.T) {
 	r := newPodRun(t)
 	r.options.UnlockStale = false
 	r.lockedBy("old")
@@ -214,8 +214,8 @@ func TestRunWithoutTheFlagAsksForNoPodAndReleasesNothing(t *testing.T) {
 	hint := r.ends(reachedInit).steps.Hints.DeadHolder
 	r.wantLocked(true)
 	for _, request := range r.Requests {
-		if request != "GET secrets" && !strings.HasSuffix(request, "tfstate-default-s") {
-			t.Errorf("it has asked for more than the state and its lock: %s", request)
+		if request != "GET secrets" && request != "GET pods/me" && !strings.HasSuffix(request, "tfstate-default-s") {
+			t.Errorf("it has asked for more than its own pod, the state and its lock: %s", request)
 		}
 	}
 	if !strings.Contains(hint, "--force-unlock") || !strings.Contains(hint, "--unlock-stale") {

@@ -13,3 +13,24 @@ func TestLastCallLeavesASeventhOrFourSeconds(t *testing.T) {
 		}
 	}
 }
+
+func TestRoomIsAnEqualShareOfAllContainers(t *testing.T) {
+	const runner = `{"terminationMessagePath": "/dev/termination-log"}`
+	for spec, want := range map[string]int{
+		`"containers": [` + runner + `]`:                                                          4096,
+		`"containers": [` + runner + `, {}], "initContainers": [{}]`:                              4096,
+		`"containers": [{}, ` + runner + `], "initContainers": [{}, {}]`:                          3072,
+		`"containers": [{}, {}], "initContainers": [` + runner + `], "ephemeralContainers": [{}]`: 3072,
+		`"containers": [` + runner + `, {}, {}, {}, {}, {}, {}, {}, {}]`:                          1365,
+		`"containers": [{"terminationMessagePath": "/other"}, {}, {}, {}]`:                        4096,
+		``: 4096,
+	} {
+		p, err := Decode([]byte(`{"spec": {` + spec + `}}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := p.Room("/dev/termination-log"); got != want {
+			t.Errorf("%s: %d bytes, want %d", spec, got, want)
+		}
+	}
+}

@@ -40,9 +40,18 @@ type Reader interface {
 	Pod(ctx context.Context, name string) (*Pod, error)
 }
 
-// Find returns the pod of the process. It also verifies that the host name, which goes into this run's state lock, is
-// the name of this pod in the state's cluster and namespace. A later run relies on that to tell whether the lock's
-// holder is dead. If it is not so, Find returns a usage error, and leaves the remedy to its caller.
+// CheckHost verifies that the host name, which goes into this run's state lock, is the name of its pod. A later run
+// relies on that to tell whether the lock's holder is dead.
+func (p Process) CheckHost(own *Pod) error {
+	if own.Metadata.Name == p.Host {
+		return nil
+	}
+	return failure.Usagef("a lock names only its host, and the host name %q is not the name of pod %s, as with hostNetwork, hostname, "+
+		"an indexed Job or a name of over 63 characters", p.Host, own.Metadata.Name)
+}
+
+// Find returns the pod of the process. If that is not in the state's cluster and namespace, Find returns a usage error,
+// and leaves the remedy to its caller.
 func (p Process) Find(ctx context.Context, pods Reader) (*Pod, error) {
 	token, err := os.ReadFile(filepath.Join(p.Account, "token"))
 	if err != nil {
@@ -54,9 +63,6 @@ func (p Process) Find(ctx context.Context, pods Reader) (*Pod, error) {
 		return nil, failure.Usagef("%w", err)
 	case bound.Namespace != pods.Namespace():
 		return nil, failure.Usagef("this pod is in namespace %s, but the state is in %s", bound.Namespace, pods.Namespace())
-	case bound.Pod.Name != p.Host:
-		return nil, failure.Usagef("a lock names only its host, and the host name %q is not the name of pod %s, as with hostNetwork, hostname, "+
-			"an indexed Job or a name of over 63 characters", p.Host, bound.Pod.Name)
 	}
 	found, err := pods.Pod(ctx, bound.Pod.Name)
 	switch {
