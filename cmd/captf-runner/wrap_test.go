@@ -61,6 +61,10 @@ esac
 `
 
 func startWrap(t *testing.T, inPod bool, script string, flags ...string) *wrapped {
+	return newWrap(t, inPod, script, flags...).start()
+}
+
+func newWrap(t *testing.T, inPod bool, script string, flags ...string) *wrapped {
 	dir := filetest.Tree(t, map[string]string{"bin/tofu": tofuStub, "saving": "", "tmp/keep": "", ".terraform/terraform.tfstate": `{"backend": {"type": "s3"}}`})
 	if err := os.Chmod(dir+"/bin/tofu", 0o755); err != nil {
 		t.Fatal(err)
@@ -71,10 +75,14 @@ func startWrap(t *testing.T, inPod bool, script string, flags ...string) *wrappe
 	if inPod {
 		w.Env = append(w.Env, "KUBERNETES_SERVICE_HOST=127.0.0.1")
 	}
+	return w
+}
+
+func (w *wrapped) start() *wrapped {
 	if err := w.Start(); err != nil {
-		t.Fatal(err)
+		w.t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = w.Process.Kill() })
+	w.t.Cleanup(func() { _ = w.Process.Kill() })
 	return w
 }
 

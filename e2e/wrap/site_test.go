@@ -47,6 +47,7 @@ type site struct {
 	env       []string
 	flags     []string // of wrap
 	isBare    bool     // pods run their command without wrap
+	podName   string   // of each pod; if it is empty, each gets its own
 }
 
 func newSite(tb testing.TB, runtime tools.Runtime, repo map[string]string) *site {
@@ -145,7 +146,10 @@ func (s *site) startCommand(command ...string) *pod {
 	s.Helper()
 	core := s.client.CoreV1()
 	spec := corev1.PodSpec{ServiceAccountName: kubetest.JobAccount, TerminationGracePeriodSeconds: new(int64(gracePeriod.Seconds())), Containers: []corev1.Container{{Name: "main", Image: "theirs"}}}
-	made, err := core.Pods(s.namespace).Create(s.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{GenerateName: "job-"}, Spec: spec}, metav1.CreateOptions{})
+	made, err := core.Pods(s.namespace).Create(s.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: s.podName, GenerateName: "job-"}, Spec: spec}, metav1.CreateOptions{})
+	s.check(err)
+	made.Status.StartTime = new(metav1.Now())
+	_, err = core.Pods(s.namespace).UpdateStatus(s.Context(), made, metav1.UpdateOptions{})
 	s.check(err)
 	bound := authenticationv1.TokenRequestSpec{BoundObjectRef: &authenticationv1.BoundObjectReference{APIVersion: "v1", Kind: "Pod", Name: made.Name, UID: made.UID}}
 	token, err := core.ServiceAccounts(s.namespace).CreateToken(s.Context(), kubetest.JobAccount, &authenticationv1.TokenRequest{Spec: bound}, metav1.CreateOptions{})
