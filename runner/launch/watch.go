@@ -83,7 +83,9 @@ func (l *Launcher) noteOwner(id naming.Object, owner corev1.ObjectReference) {
 // watching returns the launcher's watch, or nil.
 func (l *Launcher) watching() *reader.Watch { return l.memory().watch.Load() }
 
-// session returns the readers for the passes of one call of Pass or Reconcile.
+// session returns the reader of a stack's Jobs, pods and Secrets for one call of Pass or Reconcile. It reads from the
+// watch's cache if there is one, and otherwise from the API server. A later pass of that call sees the writes of the
+// earlier ones, even if the cache lags behind.
 func (l *Launcher) session(o naming.Object) *reader.Session {
 	return reader.NewSession(l.Clients.forReader(), l.watching(), o)
 }

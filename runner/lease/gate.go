@@ -101,12 +101,13 @@ func (g Gate) enterCluster(ctx context.Context, c Claim) (Admission, error) {
 	return run.admission(write), nil // the run lease was taken first, so it decides CreateBefore
 }
 
-// enterMember takes the run lease of an object that is not a cluster, such as a machine, unless a Job holds the write
-// lease of the object's cluster.
+// enterMember admits the Job of a machine, or of any other object that is not a cluster. It takes the object's run lease,
+// unless a Job is changing the object's cluster, and so holds the cluster's write lease.
 //
-// It looks at the cluster's lease twice. The second look, after taking the run lease, is the one that makes it safe.
-// The first look keeps a waiting machine from taking its lease on every attempt. Otherwise the cluster might see a
-// machine's lease whenever it looks, and a lease that this object left behind would never expire.
+// It checks the cluster's lease both before and after it takes its own. The check afterwards gives mutual exclusion: a
+// cluster that has started in between is seen, and the machine backs off. The check before prevents starvation: a
+// waiting machine would otherwise take its lease at each retry, so the cluster could keep finding it held. Each retry
+// would also renew a lease that the machine has left behind, which would then never expire.
 func (g Gate) enterMember(ctx context.Context, c Claim) (Admission, error) {
 	if wait, err := g.waitForCluster(ctx, c); err != nil || wait.Reason != "" {
 		return wait, err

@@ -181,10 +181,12 @@ func (w *worklist) hasWork() bool {
 	return len(w.offers()) > 0 || len(w.toSearch()) > 0 || w.needsPreview()
 }
 
-// judge checks the object that a plan has imported for each offer, and updates the attempt. It returns the resources
-// whose planned values cannot be relied on: their offer was refused or ignored, or the plan shows a replacement that
-// [Recovery.mend] prevents. An offer that depends on such a resource waits for the next plan, because the runtime has
-// either skipped it or planned it with wrong values.
+// judge accepts or rejects each import candidate in offers, and records that in its attempt. p is a plan with an import
+// block for each candidate, and stored has the objects that the state already manages.
+//
+// It returns the resources for which that plan differs from the coming apply: the import was rejected, the runtime has
+// ignored its block, or the plan shows a replacement that [Recovery.mend] is going to prevent. A candidate that depends on
+// such a resource stays undecided until the next plan, because this one has skipped it or given it wrong values.
 func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored) (failed map[string]bool) {
 	verdicts := map[*attempt]verdict{}
 	failed = map[string]bool{}

@@ -63,8 +63,9 @@ var (
 // withoutIndexes returns a path without the positions of its blocks, which differ between a root and a plan.
 func withoutIndexes(path string) string { return index().ReplaceAllString(path, "") }
 
-// references returns what each argument refers to, by its path without indexes. Beside each reference, a runtime
-// lists its shorter forms.
+// references maps each argument of the resource to the addresses that its expression refers to, as the plan's JSON lists
+// them. The key of an argument in a nested block has no index, as in "user.password". The lists also have the prefixes of
+// each address: "random_password.a.result" comes with "random_password.a".
 func (c Change) references() map[string][]string {
 	all := map[string][]string{}
 	for name, expression := range c.expressions {

@@ -29,15 +29,15 @@ const (
 	patience = 20 * time.Second      // no retry starts after this time, since the caller has a time limit too
 )
 
-// Write is one Create or Swap.
+// Write is a conditional write of Data under Key. It either creates a record that must not exist yet, or is a
+// compare-and-swap, which replaces a record only if that is still at the revision Old.
 type Write struct {
 	Key  string
 	Data []byte
-	// ID identifies this write. The bytes of the value do not, because two writers may write the
-	// same ones.
-	ID string
-	// Create means that there must be no record. Otherwise it must be at revision Old.
-	Create bool
+	// ID is a random token that is stored with Data. Reading it back shows whether this write has happened. Comparing
+	// Data would not show that, because another writer may have stored the same bytes.
+	ID     string
+	Create bool // false for a compare-and-swap
 	Old    store.Revision
 }
 
