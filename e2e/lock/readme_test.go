@@ -26,7 +26,7 @@ func TestCommandOfTheReadme(t *testing.T) {
 		}
 		return string(text)
 	}
-	_, rest, _ := strings.Cut(read(tools.Root(t), "README.md"), "## The Job's command")
+	_, rest, _ := strings.Cut(read(tools.Root(t), "README.md"), "A controller passes the backend's flags")
 	command := strings.Split(rest, "```")[1]
 	if !strings.Contains(read(tools.Root(t), "docs", "reference", "runner.md"), command) {
 		t.Errorf("docs/reference/runner.md lacks%s", command)
