@@ -215,8 +215,14 @@ resource "helm_release" "shop" {
 // Today's runner has to find the journal and the Leases of a released one, which in turn has to read today's fields.
 func TestKilledUnderTheRelease(t *testing.T) {
 	t.Parallel()
+	for _, release := range []string{"fa2ff6da", "97e0cc16"} {
+		t.Run(release, func(t *testing.T) { killUnder(t, release) })
+	}
+}
+
+func killUnder(t *testing.T, release string) {
 	s, script := newSite(t, tools.AnyRuntime(t), scriptRepo("s3", twoFiles)), opening("s3")+planAndApply
-	released, today := tools.BuildRelease(t, "fa2ff6da", "./cmd/captf-runner"), tools.Build(t, "./cmd/captf-runner")
+	released, today := tools.BuildRelease(t, release, "./cmd/captf-runner"), tools.Build(t, "./cmd/captf-runner")
 	s.isBare = true
 	under := func(runner string) *pod {
 		return s.startCommand(runner, "wrap", "--search-delay=1ms", "--", "sh", "-ec", script)
