@@ -51,3 +51,21 @@ func TestOnlyAnExplicitContinueIsOne(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyALaunchersVariablesAddToTheVarFilesOfTheEnvironment(t *testing.T) {
+	one := "/captf/config/" + runflag.VarFileName("size", ".tfvars.json")
+	for args, want := range map[string]string{
+		"--var-file=" + one:                        "prod.tfvars " + one,
+		"--var-file=own":                           "own",
+		"--var-file=/captf/config/own":             "/captf/config/own",
+		"--var-file=own --var-file=" + one:         "own " + one,
+		"--var-file=" + one + " --var-file=own":    one + " own",
+		"--var-file=" + one + " --var-file=" + one: "prod.tfvars " + one + " " + one,
+	} {
+		var o runner.Options
+		err := parseFlags(newFlags(&o), strings.Fields(args), []string{"CAPTF_VAR_FILE=prod.tfvars"})
+		if got := strings.Join(o.VarFiles, " "); err != nil || got != want {
+			t.Errorf("%s: got %s, want %s: %v", args, got, want, err)
+		}
+	}
+}

@@ -63,3 +63,18 @@ func TestRootFromGitByToken(t *testing.T) {
 		t.Errorf("without git: %+v", e)
 	}
 }
+
+func TestRootFromGitNamesItsOwnVarFile(t *testing.T) {
+	t.Parallel()
+	f, repos := harness.New(t, tools.AnyRuntime(t), harness.NewStatesrv), gittest.New(t)
+	repos.Commit("repo", map[string]string{
+		"infra/main.tf":     "variable \"name\" { default = \"default\" }\nresource \"terraform_data\" \"a\" { for_each = toset([var.name]) }",
+		"infra/prod.tfvars": `name = "prod"`,
+	})
+	server, trust := gittest.HTTPS(t, repos.Handler())
+	f.Env = append(f.Env, trust, gitsource.EnvToken+"="+gittest.Token)
+	f.Must(t, 0, "apply", fromGit(t, server+"/repo//infra", "--var-file=prod.tfvars")...)
+	if state := string(f.Backend.State(t)); !strings.Contains(state, `"prod"`) {
+		t.Errorf("the state lacks the value of the file:\n%s", state)
+	}
+}
