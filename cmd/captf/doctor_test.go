@@ -222,6 +222,20 @@ func TestDoctorNamesALogThatStillExists(t *testing.T) {
 }
 
 // terminated returns the status of a runner's pod that ended with a result.
+// If the first init fails, the stack has a Job, but neither a state nor a Lease.
+func TestDoctorAndDebugFindAStackThatHasOnlyAJob(t *testing.T) {
+	t.Parallel()
+	c := statetest.New(t, kubetest.Shared(t))
+	p := admin(t)
+	job := putJob(t, c, naming.Apply, 1, batchv1.JobFailed)
+	p.run(t, "doctor", "worker-0", "-n", c.Object.Namespace).want(t, 1, job.Name)
+	// This Job starts no runner, which only a command that has found it can say.
+	p.run(t, "debug", "worker-0", "-n", c.Object.Namespace).want(t, 2, job.Name+": ")
+	for _, command := range []string{"doctor", "debug"} {
+		p.run(t, command, "worker-1", "-n", c.Object.Namespace).want(t, 1, "has nothing for a stack")
+	}
+}
+
 func terminated(code int32, r *result.Result) corev1.PodStatus {
 	return corev1.PodStatus{Phase: corev1.PodFailed, ContainerStatuses: []corev1.ContainerStatus{{
 		Name: "runner", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: code, Message: string(result.Encode(r))}},
