@@ -210,10 +210,18 @@ func TestReconcileWithOwnBackend(t *testing.T) {
 		m.must(m.kubelet.Run(t.Context(), name, e))
 	}
 	outputs := m.comesTo(ReasonDone).Outputs()
-	m.shows(ConditionReady, "True Applied")
+	m.shows(ConditionReady, "True Applied: Secret out lacks the sensitive outputs")
 	if written := m.data("out"); string(outputs["ip"]) != `"a"` || len(written) != 1 || written["ip"] != "a" || m.owners() > 0 {
 		t.Errorf("outputs %s, Secret %v, %d owner references", outputs, written, m.owners())
 	}
+
+	pointer, err = m.launcher.Clients.Secrets.Get(t.Context(), m.stateName(), metav1.GetOptions{})
+	m.must(err)
+	pointer.Data[ownoutputs.Key] = []byte(`{"ip":{"value":"a"}}`)
+	_, err = m.launcher.Clients.Secrets.Update(t.Context(), pointer, metav1.UpdateOptions{})
+	m.must(err)
+	m.comesTo(ReasonDone)
+	m.missesNoOutput()
 
 	m.spec.Schedule.DriftEvery = 1
 	run(naming.Drift, reports(`"drift":{"detected":true,"update":1}`))
