@@ -93,8 +93,9 @@ func TestEncryptedStateKeepsTheAbsolutePath(t *testing.T) {
 	f := harness.New(t, tools.Default(t, "tofu").Runtime, harness.NewOpaque)
 	f.Env = append(f.Env, "CAPTF_PASS_ENV=TF_ENCRYPTION", `TF_ENCRYPTION=
 key_provider "pbkdf2" "k" {
-  passphrase = "correct horse battery staple"
-  iterations = 200000
+  passphrase    = "correct horse battery staple"
+  iterations    = 200000
+  hash_function = "sha256"
 }
 method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
 state { method = method.aes_gcm.m }`)
