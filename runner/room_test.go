@@ -55,7 +55,10 @@ func TestResultFitsItsShareOfThePodsTerminationMessages(t *testing.T) {
 
 func TestRunWithoutAResultDoesNotReadItsPod(t *testing.T) {
 	r := newPodRun(t)
-	if _, _ = r.debug(); slices.Contains(r.Requests, "GET pods/me") {
-		t.Errorf("the requests are %q", r.Requests)
+	r.options = r.options.forDebugging()
+	s := r.newSetup(Host{})
+	defer s.close()
+	if err := s.prepareJob(t.Context()); err != nil || slices.Contains(r.Requests, "GET pods/me") {
+		t.Errorf("the requests are %q: %v", r.Requests, err)
 	}
 }
