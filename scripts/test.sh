@@ -62,7 +62,11 @@ fi
 
 scripts/full-only.sh
 export tests=$tmp/tests
-comm -13 <(test_files "" "${packages[@]}") <(test_files "$tier" "${packages[@]}") | test_names >"$tests" || true
+# A test with the tags "integration && privileged" uses the fixtures of the first tier, and belongs to the second.
+fixtures=
+[ "$tier" != privileged ] || fixtures=integration
+tags=$tier${fixtures:+,$fixtures}
+comm -13 <(test_files "$fixtures" "${packages[@]}") <(test_files "$tags" "${packages[@]}") | test_names >"$tests" || true
 [ -z "${ONLY:-}" ] || { grep -Fxf "$ONLY" "$tests" >"$tmp/only" && mv "$tmp/only" "$tests"; }
 
 # Its tests hold runs to a time limit, which a busy machine could break. So it runs last, and alone.
@@ -81,7 +85,7 @@ test_package() { # DIR
 	# compress whole runtimes, which it makes many times slower.
 	[[ $1 != "$PWD"/e2e/* && $1 != "$PWD"/runner/image ]] || race=0
 	CGO_ENABLED=$race "$timed" "$times" ".${1#"$PWD"}" \
-		go test -vet=off -race="$race" -short="$SHORT" -tags "$tier" -count=1 -timeout "$TIMEOUT" -run "^($names)\$" -skip "$skip" "$1"
+		go test -vet=off -race="$race" -short="$SHORT" -tags "$tags" -count=1 -timeout "$TIMEOUT" -run "^($names)\$" -skip "$skip" "$1"
 }
 
 dirs=$(folders <"$tests" | longest_first)
@@ -92,7 +96,7 @@ for dir in ${EXCEPT:-}; do dirs=$(grep -vFx "$PWD/${dir#./}" <<<"$dirs" || true)
 PREBUILT_COMMANDS=$tmp/bin # for tools.Build
 go build -ldflags '-s -w' -o "$PREBUILT_COMMANDS/" ./cmd/...
 
-export tier PREBUILT_COMMANDS
+export tags PREBUILT_COMMANDS
 export -f test_package
 test_packages() { xargs -r -d '\n' -n 1 -P "${JOBS:-2}" bash -euo pipefail -c 'test_package "$0"'; }
 status=0

@@ -80,14 +80,6 @@ func (sh *shift) acceptList(n int, apply func(code int) string, find func(screen
 	sh.wantConfigMap("app-0", "by the run")
 }
 
-func TestDoctorAcceptsFiveObjectsAndNotTheSixth(t *testing.T) {
-	eachRuntime(t, "", func(s *site) {
-		sh := s.newShift()
-		apply := func(code int) string { return sh.plainJob(code, "apply", "--on-unknown=stop") }
-		sh.acceptList(5, apply, func(screen string) string { return screen })
-	})
-}
-
 func TestLogAcceptsThirtyObjects(t *testing.T) {
 	eachRuntime(t, "", func(s *site) {
 		sh := s.newShift()

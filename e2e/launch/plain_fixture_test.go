@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"testing"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -27,8 +28,8 @@ import (
 // plainJob runs a Job that no launcher has made, with --stack and the shipped Role. It returns the pod's log. A code of
 // -1 stands for a runner that is killed.
 //
-// It needs namespaces of its own, which not every CI allows. So the tests with a plain Job are left to make full, and
-// e2e/cluster has real pods.
+// It needs a user namespace, which Ubuntu gives only to root, and CI runs the integration tests without root. So with
+// -short it fails outside the privileged tier, even on a machine that would allow the namespace.
 func (s *site) plainJob(code int, op string, flags ...string) string {
 	s.Helper()
 	return s.plainJobOf(tools.Build(s, "./cmd/captf-runner"), code, op, flags...)
@@ -36,6 +37,9 @@ func (s *site) plainJob(code int, op string, flags ...string) string {
 
 func (s *site) plainJobOf(runner string, code int, op string, flags ...string) string {
 	s.Helper()
+	if testing.Short() && !s.isPrivileged {
+		s.Fatal("a plain Job needs root: move this test to plain_privileged_test.go, or list it in scripts/full-only.txt and run it with FULL=1")
+	}
 	pod := s.newPlainPod(op)
 	dir := s.TempDir()
 	filetest.Put(s.T, filepath.Join(dir, "key"), strings.Repeat("k", 32))

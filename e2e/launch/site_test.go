@@ -53,6 +53,8 @@ type site struct {
 	startsNoPods bool
 	// podsLackJobs gives the pod of a plain Job no owner, as under a workflow engine.
 	podsLackJobs bool
+	// isPrivileged is true in a test with the tag privileged, which may run a plain Job even with -short.
+	isPrivileged bool
 	// losesPods makes a killed pod vanish with its result, as on a lost node.
 	losesPods bool
 	// disrupted is true if Kubernetes has taken away the pods that fail.
