@@ -79,7 +79,7 @@ torture: tools ## kill, stop and starve runs at every moment, and check that not
 	scripts/tools/conda.sh providers aws clouds services
 	scripts/torture.sh
 
-rates: tools ## interrupt applies at random moments, and count those that finish (about two hours)
+rates: tools ## interrupt applies at random moments, and count those that finish (about two hours, as root)
 	scripts/tools/conda.sh providers aws clouds services terragrunt
 	. scripts/env.sh && go test -tags matrix,torture -count=1 -v -timeout 3h -run TestTortureRates ./e2e/cloud
 	. scripts/env.sh && go test -short -tags privileged,torture -count=1 -v -parallel 2 -timeout 3h -run TestRates ./e2e/wrap

@@ -31,7 +31,10 @@ jobs:
       - if: matrix.tier != 'privileged'
         run: make "$TIER"
       - if: matrix.tier == 'privileged'
-        run: sudo env "PATH=$PATH" "CAPTF_TOOLS_CACHE=$HOME/.cache/captf-runner/tools" make privileged
+        # The root of a stand-in pod has a user namespace of its own. It reaches the tools in this home only as "others" do.
+        run: |
+          chmod o+x "$HOME"
+          sudo env "PATH=$PATH" "CAPTF_TOOLS_CACHE=$HOME/.cache/captf-runner/tools" make privileged
 
   # This tier needs Debian's Chromium, containerd and Docker, so it runs as root in a container. The cluster makes its own
   # namespaces and cgroups there, and --init reaps the processes that the tests kill.

@@ -30,9 +30,9 @@ jobs:
         with: {persist-credentials: false, fetch-depth: 0}
       - run: git config --system safe.directory "$GITHUB_WORKSPACE"
       - run: apt-get update && apt-get install -y unzip # for the next two steps
-      - uses: hashicorp/setup-terraform@v3
+      - uses: hashicorp/setup-terraform@v4
         with: {terraform_version: latest, terraform_wrapper: false}
-      - uses: opentofu/setup-opentofu@v1
+      - uses: opentofu/setup-opentofu@v2
         with: {tofu_version: latest, tofu_wrapper: false}
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
@@ -44,12 +44,12 @@ jobs:
 
   rates:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    container: {image: "golang:1.26-bookworm", options: --privileged --init} # the stand-in pods need root
+    timeout-minutes: 300
     steps:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
-      - uses: actions/setup-go@v6
-        with: {go-version: "1.26", check-latest: true}
+      - run: git config --system safe.directory "$GITHUB_WORKSPACE"
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
       - uses: actions/cache@v5
