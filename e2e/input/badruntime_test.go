@@ -49,7 +49,7 @@ func TestBadRuntimeFile(t *testing.T) {
 
 func TestBadRuntime(t *testing.T) {
 	noRuntime := func(name, script string, says ...string) bad {
-		b := badLayout(name, nil, append(says, "/runtime version -json", "neither tofu nor terraform", "--bin")...).with(plays(script))
+		b := badLayout(name, nil, append(says, "/runtime version -json", "prints no version", "--bin")...).with(plays(script))
 		b.steps = "init"
 		return b
 	}

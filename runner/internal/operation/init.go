@@ -45,8 +45,12 @@ func (o *Operation) Init(ctx context.Context) error {
 	}
 	noVersion := o.Steps.AskVersion(ctx)
 	if noVersion != nil && o.Steps.Stop.Cause() == nil {
-		return failure.Layoutf("`%s version -json` prints no version, so it is neither tofu nor terraform: %w; %s",
-			o.Steps.Runtime.Command[0], noVersion, o.Steps.Hints.Runtime)
+		advice := o.Steps.Hints.Runtime
+		if o.Steps.Getenv("KUBERNETES_SERVICE_HOST") == "" {
+			// A shim reads its settings from the user's HOME, and the runtime gets another.
+			advice = "if it is a version manager's shim, give --pass-env HOME; otherwise " + advice
+		}
+		return failure.Layoutf("`%s version -json` prints no version: %w; %s", o.Steps.Runtime.Command[0], noVersion, advice)
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package operation
 import (
 	"context"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/options/statecmd"
@@ -26,7 +27,39 @@ func TestProgramThatIsNoRuntimeAppliesNothing(t *testing.T) {
 	s := newSmallStack(t)
 	s.withInit()
 	s.programPrints("")
-	s.apply(result.ExitFailed, "neither tofu nor terraform")
+	s.apply(result.ExitFailed, "prints no version")
+}
+
+// mise says this if it finds no settings in HOME.
+const (
+	shimsCause    = "mise ERROR tofu is not a valid shim. This likely means you uninstalled a tool and the shim does not point to anything. Run `mise use <TOOL>` to reinstall the tool."
+	shimsLastLine = "mise ERROR Run with --verbose or MISE_VERBOSE=1 for more information"
+)
+
+func TestFailedVersionShowsItsWordsAndAdvisesOnAShim(t *testing.T) {
+	for name, c := range map[string]struct {
+		redirect string
+		inPod    bool
+	}{
+		"on standard error":  {redirect: ">&2"},
+		"on standard output": {},
+		"in a pod":           {redirect: ">&2", inPod: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSmallStack(t)
+			s.withInit()
+			s.program = []string{"sh", "-c", `echo "$0" ` + c.redirect + "; exit 1", shimsCause + "\n" + shimsLastLine}
+			if c.inPod {
+				s.adjust = func(o *Operation) {
+					o.Steps.Runtime.Env.Vars = append(o.Steps.Runtime.Env.Vars, "KUBERNETES_SERVICE_HOST=127.0.0.1")
+				}
+			}
+			out := s.apply(result.ExitFailed, shimsCause, shimsLastLine)
+			if advises := strings.Contains(out.log, "--pass-env HOME"); advises == c.inPod {
+				t.Errorf("--pass-env HOME is named: %t\n%s", advises, out.log)
+			}
+		})
+	}
 }
 
 func TestOnlyReplaceProviderGoesOnWithoutProviders(t *testing.T) {
