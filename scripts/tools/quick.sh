@@ -19,12 +19,22 @@ k8s) pinned=$tools/bin ;;
 *) say "usage: quick.sh tofu|k8s"; exit 2 ;;
 esac
 
-# A version manager's shim is on PATH even if no version is selected.
+# ask_version PROGRAM starts it as the demo and the tests do: in another folder, and with another HOME.
+ask_version() (
+	home=$(mktemp -d) || exit
+	trap 'rm -rf "$home"' EXIT
+	cd "$home" && env -i "PATH=$PATH" "HOME=$home" CHECKPOINT_DISABLE=1 "$1" version 2>&1
+)
+
+# A version manager's shim needs the user's HOME, so this takes the program behind it, if the manager names one.
 own_tofu() {
-	local name path said
+	local name path real said
 	for name in tofu terraform; do
 		path=$(command -v $name) || continue
-		if said=$(CHECKPOINT_DISABLE=1 "$path" version 2>&1); then
+		if [[ $path == */shims/* ]] && { real=$(mise which $name) || real=$(asdf which $name); } 2>/dev/null; then
+			path=$real
+		fi
+		if said=$(ask_version "$path"); then
 			echo "$path"
 			return
 		fi

@@ -43,7 +43,7 @@ type machine struct {
 }
 
 // programs are all that the scripts may use. A Mac has each of them.
-const programs = "awk bash cat chmod cut dirname find git go ln mkdir mktemp mv readlink rm sed sleep sort touch xargs"
+const programs = "awk bash cat chmod cut dirname env find git go ln mkdir mktemp mv readlink rm sed sleep sort touch xargs"
 
 func newMachine(t *testing.T) *machine {
 	m := &machine{dir: t.TempDir()}
@@ -140,6 +140,19 @@ func TestOwnToolsThatDoNotWorkArePassedOver(t *testing.T) {
 	m.write("bin/tofu", "#!/bin/sh\necho no version is selected >&2; exit 1") // as a version manager's shim
 	m.env = append(m.env, "KUBEBUILDER_ASSETS="+m.path("bin"))
 	m.wantTools(t, "downloaded", "^tools: .* is not used, because .*(no version is selected|lacks etcd).*\ntools: getting")
+}
+
+func TestShimThatNeedsTheUsersHome(t *testing.T) {
+	for manager, origin := range map[string]string{"mise": "managed", "asdf": "managed", "another": "downloaded"} {
+		t.Run(manager, func(t *testing.T) {
+			m := newMachine(t)
+			m.write("versions/tofu", "#!/bin/sh\n# managed")
+			m.write("shims/tofu", fmt.Sprintf("#!/bin/sh\n[ \"$HOME\" = %q ]", os.Getenv("HOME")))
+			m.write("bin/"+manager, fmt.Sprintf("#!/bin/sh\n[ $1 = which ] && echo %q/$2", m.path("versions")))
+			m.env = append(m.env, "PATH="+m.path("shims")+":"+m.path("bin"))
+			m.wantTool(t, "tofu", origin, "")
+		})
+	}
 }
 
 func TestDownloadFollowsMicromambaAndIsKept(t *testing.T) {
