@@ -14,6 +14,8 @@
 #   backends    servers for states, to .tools/bin: moto, PostgreSQL, Consul, and Azurite from npm with Node.js
 #   k8s         etcd, the Kubernetes components and kubectl, to .tools/bin
 #   goreleaser  to .tools/bin, as are the groups shellcheck, conftest and terragrunt
+#
+# The name of a program in aws, services or backends stands for its group, because a test that lacks one knows only that name.
 set -euo pipefail
 # shellcheck source=scripts/tools/cache.sh
 . "$(dirname "${BASH_SOURCE[0]}")/cache.sh"
@@ -93,14 +95,14 @@ for group in "$@"; do
 	terraform) runtime terraform terraform "${terraform_versions[@]}" ;;
 	tofu) runtime opentofu tofu "${tofu_versions[@]}" ;;
 	providers) mirror providers "${providers[@]}" ;;
-	aws)
+	aws | moto_server)
 		mirror aws aws=6.46.0 random=3.9.0
 		moto
 		;;
 	clouds) mirror clouds google=7.33.0 azurerm=4.74.0 helm=3.1.2 ;;
 	openstack) mirror openstack openstack=1.31.0 ;;
 	oci) mirror oci oci=8.3.0 ;;
-	services)
+	services | initdb | postgres | psql | vault | helm)
 		mirror services postgresql=1.26.0 vault=5.9.0 random=3.9.0
 		postgresql
 		install vault=2.0.1
@@ -108,7 +110,7 @@ for group in "$@"; do
 		install kubernetes-helm=3.19.0
 		ln -sf "$prefix/bin/helm" "$tools/bin/"
 		;;
-	backends)
+	backends | consul | azurite-blob | node)
 		moto
 		postgresql
 		azurite 3.35.0

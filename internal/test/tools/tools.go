@@ -1,7 +1,7 @@
 // Package tools provides tests with the real programs that they run: the runtimes, etcd and the API
 // server, the test provider, and the commands of this module.
 //
-// Bin finds a program that "make tools" has built in the .tools directory of the checkout, and
+// Bin finds a program that is installed in the .tools directory of the checkout, and
 // Build builds a command of this module. If one is missing, the test fails; it is never skipped.
 package tools
 
@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -52,10 +53,17 @@ func built(tb testing.TB, elem ...string) string {
 	tb.Helper()
 	path := filepath.Join(cmp.Or(os.Getenv("TEST_TOOLS"), Root(tb)+"/.tools"), filepath.Join(elem...))
 	if _, err := os.Stat(path); err != nil {
-		tb.Fatalf("a test tool is missing: %v; run make tools", err)
+		command := "make tools"
+		if !basicTools.MatchString(filepath.Join(elem...)) {
+			command = "scripts/tools/conda.sh " + filepath.Base(path)
+		}
+		tb.Fatalf("a test tool is missing: %v; run %s", err, command)
 	}
 	return path
 }
+
+// basicTools matches the paths below .tools that "make tools" installs. scripts/tools/conda.sh takes the name of any other.
+var basicTools = regexp.MustCompile(`^(mirror|runtimes|bin/(tofu|terraform|etcd|kube|versitygw|image))`)
 
 // Root returns the root of the checkout: the nearest parent directory that has this module's
 // go.mod.

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -39,9 +40,28 @@ func TestBuildErrorNamesThePackage(t *testing.T) {
 }
 
 func TestMissingToolSaysWhatToRun(t *testing.T) {
-	fatal := fatalOf(func(tb testing.TB) { Bin(tb, "no-such-tool") })
-	if !strings.Contains(fatal, "no-such-tool") || !strings.Contains(fatal, "run make tools") {
-		t.Errorf("a missing tool said %q; want its name and the way out", fatal)
+	t.Setenv("TEST_TOOLS", t.TempDir())
+	wantCommand := func(path, command string) {
+		fatal := fatalOf(func(tb testing.TB) { built(tb, path) })
+		if !strings.Contains(fatal, path) || !strings.HasSuffix(fatal, "; run "+command) {
+			t.Errorf("the lack of %s said %q; want its name and %q", path, fatal, command)
+		}
+	}
+	for path := range strings.FieldsSeq("mirror runtimes bin/tofu bin/terraform bin/etcd bin/kube-apiserver bin/kubectl bin/versitygw bin/image") {
+		wantCommand(path, "make tools")
+	}
+
+	script, err := os.ReadFile(filepath.Join(Root(t), "scripts/tools/conda.sh"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for path := range strings.FieldsSeq(`providers aws clouds openstack oci services bin/initdb bin/postgres bin/psql bin/vault
+		bin/helm bin/moto_server bin/consul bin/azurite-blob bin/node bin/conftest bin/terragrunt`) {
+		name := filepath.Base(path)
+		wantCommand(path, "scripts/tools/conda.sh "+name)
+		if !regexp.MustCompile(`(?m)(^\t|\| )` + name + `(\)| \|)`).Match(script) {
+			t.Errorf("conda.sh has no case for %s", name)
+		}
 	}
 }
 
