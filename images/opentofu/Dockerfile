@@ -5,7 +5,7 @@
 #   docker build -t localhost/captf-opentofu-bare:dev --target bare images/opentofu
 ARG RUNNER=localhost/captf-runner:dev
 ARG RUNTIME_IMAGE=official
-ARG DISTRIBUTION=debian:13-slim
+ARG DISTRIBUTION=docker.io/library/debian:13-slim
 # Dependabot updates this line. Before you take a new release, test it: see "Tools" in CONTRIBUTING.md.
 FROM ghcr.io/opentofu/opentofu:1.12.6-minimal AS official
 FROM ${RUNTIME_IMAGE} AS runtime

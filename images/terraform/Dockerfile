@@ -6,9 +6,9 @@
 #   docker build -t localhost/captf-terraform-bare:dev --target bare images/terraform
 ARG RUNNER=localhost/captf-runner:dev
 ARG RUNTIME_IMAGE=official
-ARG DISTRIBUTION=debian:13-slim
+ARG DISTRIBUTION=docker.io/library/debian:13-slim
 # Dependabot updates this line. Before you take a new release, test it: see "Tools" in CONTRIBUTING.md.
-FROM hashicorp/terraform:1.15.5 AS official
+FROM docker.io/hashicorp/terraform:1.15.5 AS official
 FROM ${RUNTIME_IMAGE} AS runtime
 # The licence is in this folder. WORKDIR creates the folder in an image that has none, so that the COPY below works.
 WORKDIR /usr/share/doc/terraform
