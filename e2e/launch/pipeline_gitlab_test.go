@@ -21,6 +21,7 @@ import (
 type gitLab struct {
 	*pipeline
 	file struct {
+		Default   struct{ Image string }
 		Variables map[string]string
 		Base      gitLabJob `json:".captf"`
 		Plan      gitLabJob
@@ -43,6 +44,9 @@ func newGitLab(p *pipeline) *gitLab {
 	p.readYAML(filepath.Join(tools.Root(p), "examples/pipelines/gitlab.yml"), &g.file)
 	if g.file.Plan.Extends != ".captf" || g.file.Apply.Extends != ".captf" || g.file.Apply.When != "manual" {
 		p.Fatal("want that both jobs extend .captf, and that the apply is manual")
+	}
+	if g.file.Default.Image == "" {
+		p.Fatal("without an image, a job on Docker or Kubernetes finds no captf")
 	}
 	api := httptest.NewServer(g)
 	p.Cleanup(api.Close)

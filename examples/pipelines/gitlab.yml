@@ -1,4 +1,6 @@
 # Copy to .gitlab-ci.yml. docs/pipelines.md says what the runner and the project need.
+default:
+  image: $PIPELINE_IMAGE # a CI/CD variable: where you have pushed the image of images/captf
 variables:
   # STACK:NAMESPACE, or STACK for the namespace of the context. The root of each is in envs/STACK.
   STACKS: stage:infra-stage prod:infra-prod
