@@ -49,7 +49,7 @@ integration: tools ## the tests on real runtimes, etcd, kube-apiserver and S3
 
 matrix-tools:
 	scripts/tools/conda.sh tofu terraform k8s providers aws clouds openstack terragrunt $(if $(filter-out 0,$(FULL)),oci services backends conftest)
-	scripts/tools/build.sh probe image
+	scripts/tools/build.sh probe versitygw image
 
 matrix: matrix-tools $(if $(RUNTIMES),tools) ## the tests on every pinned runtime version, or on RUNTIMES="PATH...", with real providers (needs micromamba)
 	$(if $(RUNTIMES),scripts/runtimes.sh "$(RUNTIMES)",scripts/test.sh matrix)
