@@ -62,9 +62,9 @@ fi
 
 scripts/full-only.sh
 export tests=$tmp/tests
-# A test with the tags "integration && privileged" uses the fixtures of the first tier, and belongs to the second.
+# A test with tags such as "integration && privileged" uses the fixtures of the first tier, and belongs to the second.
 fixtures=
-[ "$tier" != privileged ] || fixtures=integration
+case $tier in matrix | privileged) fixtures=integration ;; esac
 tags=$tier${fixtures:+,$fixtures}
 comm -13 <(test_files "$fixtures" "${packages[@]}") <(test_files "$tags" "${packages[@]}") | test_names >"$tests" || true
 [ -z "${ONLY:-}" ] || { grep -Fxf "$ONLY" "$tests" >"$tmp/only" && mv "$tmp/only" "$tests"; }

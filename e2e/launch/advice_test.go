@@ -3,11 +3,15 @@
 package launch
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
@@ -57,4 +61,20 @@ func TestAdviceNamesNoFlagOfTheRunner(t *testing.T) {
 			t.Errorf("captf has no flag %s:\n%s", flag, said)
 		}
 	}
+}
+
+// accessWithLog returns a kubeconfig for an API server on which every pod has this log.
+func (s *site) accessWithLog(log string) string {
+	server := kubetest.Shared(s)
+	forward := server.Forward(s)
+	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/log") {
+			_, _ = io.WriteString(w, log)
+			return
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	s.Cleanup(proxy.Close)
+	access := server.Kubeconfig(s, s.object.Namespace, kubetest.ManifestRules(s, "launch.yaml")["captf-launch"])
+	return kubetest.Redirect(s, access, proxy.URL, proxy.Certificate())
 }

@@ -1,18 +1,13 @@
-//go:build integration
+//go:build integration && matrix
 
 package launch
 
 import (
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/captf/captf-runner/internal/test/kubetest"
 )
 
 func TestLaunchAsksOnce(t *testing.T) {
@@ -55,20 +50,4 @@ func (sh *shift) wantOneQuestion(screen string) {
 // attachWithLog follows the last Job on an API server that has its pod's log, as it would with a kubelet.
 func (sh *shift) attachWithLog() string {
 	return sh.wantSaid("KUBECONFIG="+sh.accessWithLog(sh.log)+" captf launch attach "+sh.ran[len(sh.ran)-1].Name, 4, "successfully initialized")
-}
-
-// accessWithLog returns a kubeconfig for an API server on which every pod has this log.
-func (s *site) accessWithLog(log string) string {
-	server := kubetest.Shared(s)
-	forward := server.Forward(s)
-	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasSuffix(r.URL.Path, "/log") {
-			_, _ = io.WriteString(w, log)
-			return
-		}
-		forward.ServeHTTP(w, r)
-	}))
-	s.Cleanup(proxy.Close)
-	access := server.Kubeconfig(s, s.object.Namespace, kubetest.ManifestRules(s, "launch.yaml")["captf-launch"])
-	return kubetest.Redirect(s, access, proxy.URL, proxy.Certificate())
 }
