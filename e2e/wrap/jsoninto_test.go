@@ -28,8 +28,8 @@ func TestJSONIntoGetsItsEvents(t *testing.T) {
 			"/dev/fd/6 6>events": false, ">(cat >events)": false, "events": false,
 		} {
 			s := newSite(t, runtime, scriptRepo("s3", root))
-			script := opening("s3") + "mkfifo pipe; $TF apply -auto-approve -json-into=" + into + "; wait; grep -c apply_complete events"
-			if p := s.startCommand("bash", "-ec", script).ends(0).says("\n210\n"); strings.Contains(p.String(), "without recovery") != stepsAside {
+			script := opening("s3") + "mkfifo pipe; $TF apply -auto-approve -json-into=" + into + "; wait; echo $(grep -c apply_complete events) events"
+			if p := s.startCommand("bash", "-ec", script).ends(0).says("210 events"); strings.Contains(p.String(), "without recovery") != stepsAside {
 				t.Errorf("into %s:\n%s", into, p)
 			}
 			s.wantNothingLeft()
