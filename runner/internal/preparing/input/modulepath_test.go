@@ -211,3 +211,15 @@ func TestProvisionersUseTheLinkOfTheModulesAndLeaveIt(t *testing.T) {
 	}
 	in.wantPath(".terraform/modules/m")
 }
+
+func TestOnlyTheAbsolutePathIsAnnounced(t *testing.T) {
+	for _, isAbsolute := range []bool{true, false} {
+		in, state := afterInit(t, t.TempDir(), "", usesItsPath), ""
+		if isAbsolute {
+			state = in.absolute()
+		}
+		if in.choose(state); strings.Contains(in.log.String(), "an absolute path.module") != isAbsolute {
+			t.Errorf("for the state %q, the log is %q", state, &in.log)
+		}
+	}
+}
