@@ -14,7 +14,7 @@ func (c Clients) Journal(suffix string) *journal.Handle {
 
 // Mendable reports whether the next Job repairs a damaged state from this journal.
 //
-// Deprecated: It is exported only for the captf command.
+// It is exported only for the captf command.
 func Mendable(j journal.Journal, held lock.Finding) bool {
 	switch held.Verdict {
 	case lock.Stale, lock.Free:

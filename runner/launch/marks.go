@@ -75,7 +75,7 @@ func scopeMark(s *naming.Scope) string {
 // ScopeOf returns the scope that a Job was created with, or nil. One that cannot be read counts as
 // targeted, so that the Job proves nothing about the whole state.
 //
-// Deprecated: It is exported only for the captf command.
+// It is exported only for the captf command.
 func ScopeOf(job *batchv1.Job) (s *naming.Scope) {
 	if mark := job.Annotations[AnnotationScope]; mark != "" && json.Unmarshal([]byte(mark), &s) != nil {
 		return &naming.Scope{Targets: []string{mark}}

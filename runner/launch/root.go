@@ -71,7 +71,7 @@ func (r Root) Files() (map[string][]byte, error) {
 // RenderedRoot returns the Root that files were rendered from, with all variables as Declared. It
 // returns false for a root that someone has written.
 //
-// Deprecated: It is exported only for the captf command.
+// It is exported only for the captf command.
 func RenderedRoot(files map[string][]byte) (r Root, ok bool) {
 	var main struct {
 		Module   map[string]struct{ Source string }

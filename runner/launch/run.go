@@ -132,7 +132,7 @@ func (r Run) killedApply() bool {
 // one of them has written it, and no full destroy has succeeded since. Later runs that failed do not
 // matter.
 //
-// Deprecated: It is exported only for the captf command.
+// It is exported only for the captf command.
 func Applied(runs []Run) bool {
 	for i := len(runs) - 1; i >= 0; i-- {
 		if r := &runs[i]; mutates(r.Op) && r.verdict() == Succeeded {
@@ -147,7 +147,7 @@ func Applied(runs []Run) bool {
 // The runs are sorted oldest first. A higher serial in
 // the backend proves nothing, since a later run may have started without what this one did.
 //
-// Deprecated: It is exported only for the captf command.
+// It is exported only for the captf command.
 func Unsaved(runs []Run, i int) bool {
 	var since []history.Run
 	for _, r := range runs[i:] {

@@ -78,7 +78,6 @@ func (r Reader) readJob(ctx context.Context, run *history.Run, jobs map[string]J
 	stored := &list.Items[0]
 	job := Job{
 		Command: relaunch.Decode(stored.Annotations[jobmark.Command], r.FlagsOf),
-		//lint:ignore SA1019 captf must judge by the launcher's own rule
 		Scope:     launch.ScopeOf(stored),
 		Managed:   len(stored.OwnerReferences) > 0,
 		Cancelled: stored.Annotations[jobmark.Cancelled] != "",

@@ -128,7 +128,6 @@ func (s Stack) CheckSecrets(set *chunks.Set) error {
 // Unsaved returns the names of the Jobs that could not save their state, and so keep other Jobs from starting.
 func Unsaved(runs []launch.Run) (jobs []string) {
 	for i, run := range runs {
-		//lint:ignore SA1019 captf must judge by the launcher's own rule
 		if launch.Unsaved(runs, i) {
 			jobs = append(jobs, run.Name)
 		}

@@ -151,7 +151,6 @@ func (s Observed) seenChunked() bool {
 
 // verdict says whether the state is sound, lost, damaged or not written yet, by the same rule as a launcher uses.
 func (s Observed) verdict() trust.Verdict {
-	//lint:ignore SA1019 captf must judge by the launcher's own rule
 	return s.State.Verdict(trust.Circumstances{Applied: launch.Applied(s.Runs), Lock: &s.Lock, Mendable: launch.Mendable(s.Journal, s.Lock)})
 }
 
@@ -202,7 +201,6 @@ func (s Observed) withoutState() Finding {
 
 // gone reports whether the stack has no state, and no Job shows that it should have one.
 func (s Observed) gone() bool {
-	//lint:ignore SA1019 captf must judge by the launcher's own rule
 	return state.ReasonOf(s.State.Err) == state.NotFound && !launch.Applied(s.Runs)
 }
 

@@ -26,7 +26,6 @@ func (s Observed) ofJobs() []Finding {
 		if s.covers(r) {
 			continue
 		}
-		//lint:ignore SA1019 captf must judge by the launcher's own rule
 		isUnsaved := launch.Unsaved(s.Runs, i)
 		wasUnsaved := r.Outcome != nil && r.Outcome.Verdict == launch.StateUnsaved && !r.Outcome.Recoverable()
 		isLast := i == len(s.Runs)-1 && len(later) == 0 && !s.lastIsPlain()
@@ -144,7 +143,6 @@ func (s Observed) stateUnsaved(r launch.Run, o launch.Outcome, text string) Find
 // restored since.
 func (s Observed) tooLarge() bool {
 	for i, r := range s.Runs {
-		//lint:ignore SA1019 captf must judge by the launcher's own rule
 		if r.Outcome != nil && launch.Unsaved(s.Runs, i) && r.Outcome.StateTooLarge() {
 			return true
 		}

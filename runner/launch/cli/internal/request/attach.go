@@ -82,7 +82,6 @@ func (r *Request) Follow(id naming.Object, job *batchv1.Job) {
 	r.Object = &Object{id: id} // without an image and a root, this object can start no Job
 	parsed, _ := naming.ParseJob(id, job.Name)
 	if parsed.Op == naming.Destroy && len(job.OwnerReferences) == 0 {
-		//lint:ignore SA1019 captf must judge by the launcher's own rule
 		r.Object.desired = launch.Desired{Op: naming.Destroy, Once: true, Tick: job.Annotations[launch.AnnotationTick], Scope: launch.ScopeOf(job)}
 	}
 }

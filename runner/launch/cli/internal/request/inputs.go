@@ -54,7 +54,6 @@ func (in inputs) calls() bool {
 	if in.folder != nil && in.root == nil {
 		return false
 	}
-	//lint:ignore SA1019 captf must judge by the launcher's own rule
 	_, rendered := launch.RenderedRoot(in.root)
 	return in.Root == "" && (in.root == nil || rendered)
 }
@@ -77,7 +76,6 @@ func recorded(r *launch.Record) inputs {
 	}
 	delete(in.root, r.CLIConfig)
 	if in.calls() {
-		//lint:ignore SA1019 captf must judge by the launcher's own rule
 		in.call, _ = launch.RenderedRoot(in.root)
 		in.call.Declared = slices.DeleteFunc(in.call.Declared, func(name string) bool { return slices.Contains(r.Omitted, name) })
 	}

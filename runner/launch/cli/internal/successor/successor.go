@@ -124,7 +124,6 @@ func mayWrite(run history.Run, jobs []*batchv1.Job) bool {
 	if i < 0 {
 		return true
 	}
-	//lint:ignore SA1019 captf must judge by the launcher's own rule
 	command, err := statecmd.Of(run.Op, launch.ScopeOf(jobs[i]))
 	return err != nil || command.Edits
 }
