@@ -54,9 +54,12 @@ func supersedes(now, earlier home.Note) bool {
 	return !earlier.Resources || now.Resources || isSameState
 }
 
-// KeepNote writes a note into the module that says where its state is. It updates the note after each write of the
-// state, so that a killed run leaves the note too. It does so only if a search from the module would not find the
-// state, or if the argument unmounted is true, which means that the state would be lost with its container.
+// KeepNote writes a file into the module's folder that says where the state is, and whether it has resources. By that
+// note, [Server.CheckLostState] later tells a lost state from a first run. The note is updated after each write of the
+// state, so that it is right after a kill too.
+//
+// A state in a .captf folder of the module, or of a directory above it, needs no note, because later runs look there.
+// It still gets one if unmounted is true, which means that the state is on no volume, and goes with its container.
 func (s *Server) KeepNote(ctx context.Context, module string, unmounted bool, log *slog.Logger) {
 	if !unmounted && slices.Contains(home.Candidates(module, module, s.Home.Env), s.Home.Home) {
 		return

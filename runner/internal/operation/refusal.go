@@ -166,7 +166,9 @@ func runsProgram(at string) bool { return strings.HasPrefix(address.InModule(at)
 
 func isDataSource(at string) bool { return strings.HasPrefix(address.InModule(at), "data.") }
 
-// arguments returns [review.Review.Arguments].
+// arguments returns a digest of each data source and each changed argument in a plan. They are stored with the plan, so
+// that an apply whose hash differs can name what has changed since the approval. Without a key there are no digests,
+// because anybody could test guesses of a secret against them.
 func (o *Operation) arguments(shown *tfjson.Plan) map[string]string {
 	if o.PlanKey == nil {
 		return nil

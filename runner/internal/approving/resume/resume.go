@@ -123,8 +123,9 @@ func (t *Tracker) End(ctx context.Context, cause string) error {
 	return nil
 }
 
-// Refreshing has to be called before a refresh writes the state, so that the next run does not take that write for
-// another program's, and end the approval.
+// Refreshing keeps the approval of an unfinished apply valid across a refresh. Call it before the refresh writes the
+// state. The approval records the state's version, and a run that finds another version ends it, because somebody else
+// has written the state. So Refreshing clears the recorded version.
 func (t *Tracker) Refreshing(ctx context.Context) error {
 	return t.changeUnfinished(ctx, func(a *approval.Apply) { a.State = "" })
 }

@@ -48,7 +48,8 @@ func (h *Home) AddModule(dir string, given map[string][]string) {
 	}
 }
 
-// blankDefaults overwrites each ~ in the defaults that the given values replace.
+// blankDefaults hides the defaults that the run does not use from the search for paths. If a variable has a given
+// value, a default such as "~/.kube/config" is never read. So each ~ in that default is overwritten in src by a space.
 func blankDefaults(src []byte, file string, given map[string][]string) {
 	body, _ := hclfile.Parse(src, file)
 	top, _, _ := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "variable", LabelNames: []string{"name"}}}})

@@ -78,8 +78,9 @@ func name(quoted string) string {
 // in the form in which a state records them: sorted, and without instance keys.
 func (g Graph) Dependencies(of string) []string { return g.ancestors(of).all }
 
-// ProviderDependencies returns those [Graph.Dependencies] of a resource whose values go into the configuration of a
-// provider that the resource depends on.
+// ProviderDependencies returns the resources that configure the provider of the resource at this address, or the
+// provider of one of its dependencies. For a kubernetes_secret, that may be the EKS cluster whose endpoint is in the
+// provider block.
 func (g Graph) ProviderDependencies(of string) []string { return g.ancestors(of).ofProviders }
 
 func (g Graph) ancestors(of string) ancestors {

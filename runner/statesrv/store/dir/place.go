@@ -120,7 +120,8 @@ func (s *Store) forget(dir string) {
 // sync makes the names in the directory durable.
 func (p *place) sync() error { return p.s.step("fsync directory", p.dir, p.file.sync) }
 
-// step is Store.step for a record in this directory.
+// step calls do, which is one step of writing the file named record, such as a rename. A test can make the step with
+// this name fail instead, to simulate a fault of the disk at that point.
 func (p *place) step(name, record string, do func() error) error {
 	if p.s.fault == nil { // only the fault hook needs the key, so do not build it
 		return do()
