@@ -10,6 +10,13 @@ import (
 // a second management cluster can make a machine with the same ones. The machine therefore also needs a random name,
 // which it has if it comes from a template, and a creation time that fits the create. It may still be the other
 // cluster's, so it is never replaced (see [attempt.whyReplaced]).
+//
+// All of this has to hold too:
+//
+//   - The create was seen to begin, and not to fail. The root module and its variables are unchanged.
+//   - The search has found one candidate, which is in the planned place and has all the planned tags.
+//   - The tags name this Job's TerraformMachine, and its template.
+//   - The machine was made between [clockSkew] before the create began and [stampDelay] after.
 func (a *attempt) isProvenByTags(o object.Attributes) bool {
 	if !a.hasOwnTags(o) || provider.CAPTFTag(a.kind(), a.planned.After, "template") == "" {
 		return false

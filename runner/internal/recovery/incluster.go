@@ -18,7 +18,9 @@ const madeByOthers = "its field managers show that another program than the prov
 
 // whyUnprovenInNamespace says why a typed Kubernetes object may be somebody else's, or returns "". It compares the
 // object with the plan, because even in a namespace that the killed run has made, a colleague may have created objects
-// since. An object with a generate_name also needs the provider's field manager and a creation time that fits.
+// since. The object needs each planned value that an import reads. What the server or a webhook has added does not
+// count, unless it forces a replacement. An object with a generate_name also has to be the only candidate, and needs the
+// provider's field manager, HashiCorp, and a creation time that fits.
 func (a *attempt) whyUnprovenInNamespace(imported object.Change) string {
 	switch argument := a.planned.Unconfirmed(imported); {
 	case a.metadata.ByOthers:
@@ -40,6 +42,8 @@ func (a *attempt) whyUnprovenInNamespace(imported object.Change) string {
 }
 
 // whyUnprovenRelease says why a Helm release may be somebody else's or must not be installed again, or returns "".
+// The release has to be revision 1 and still pending-install, with the planned chart, version and values, and with no
+// chart value that the plan lacks. It also has to be made while the killed run's create was running.
 func (a *attempt) whyUnprovenRelease(o object.Attributes) string {
 	inNewNamespace := len(a.inside(o)) > 0
 	return cmp.Or(a.install.WhyNotRepeat(inNewNamespace), a.whyNotOfThisRun(o.Created()))
@@ -47,6 +51,10 @@ func (a *attempt) whyUnprovenRelease(o object.Attributes) string {
 
 // whyNotOfThisRun says why an object that has the planned values may still be somebody else's. It returns "" if the
 // root module and its variables are unchanged, and the object was made while the killed run's create was running.
+//
+// That time lasts from the start of the create until the run's last write to the journal, with [clockSkew] to spare at
+// both ends, and for at most [stampDelay]. An older runner's journal lacks the time of its last write, so no object
+// passes.
 func (a *attempt) whyNotOfThisRun(created time.Time) string {
 	// If the create had begun before the last write to the journal, that write would have recorded its start.
 	began := cmp.Or(a.entry.Began, a.lastWrite)

@@ -68,6 +68,8 @@ func sameData(saved, now []byte) map[string]bool {
 }
 
 // hadPlannedValues reports whether the killed run has made an imported object, and with the values that a plan shows now.
+// Only then may planned values be copied into the state. The create needs a receipt, or was seen to end, or its object
+// is proven by CAPTF's tags or by its age. Adoption by name is not enough, and neither is a person's --import.
 func (w *worklist) hadPlannedValues(a *attempt, imported object.Change) bool {
 	o := imported.Before
 	hasReceipt := slices.ContainsFunc(w.receipts, func(r *receipt) bool { return r.run == a.run && !r.spent && r.names(a.kind(), o) })
@@ -75,7 +77,9 @@ func (w *worklist) hadPlannedValues(a *attempt, imported object.Change) bool {
 	return isOurs && w.plansAsBefore(a)
 }
 
-// plansAsBefore reports whether a plan shows the values that the killed run had planned for a resource.
+// plansAsBefore reports whether a plan shows the values that the killed run had planned for a resource. That takes the
+// same root module, variables, and files that it reads by a literal path. The resource must also depend on no ephemeral
+// resource, and only on data sources that are known to be unchanged.
 func (w *worklist) plansAsBefore(a *attempt) bool {
 	mayDiffer := func(parent string) bool {
 		mode := address.Type(parent)

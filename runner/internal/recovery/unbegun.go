@@ -8,9 +8,13 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
+// The journal is written slightly after the runtime acts, so it can miss the start of a create. If the kill came between
+// two changes, or just after one, a recovery therefore also searches for creates that the journal lists only as planned.
+
 // dropUnbegun ends the attempts of creates that cannot have begun, because they depend on a create that never ended.
 // They count as possibly begun only because the journal was busy at the kill, and so may have been behind the runtime
-// (see [journal.Run.Busy]).
+// (see [journal.Run.Busy]). An attempt stays if the search has found an object for it, or if the root module or its
+// variables have changed.
 //
 // A create never ended if it has failed, or has made nothing. The same holds if the run was saving after every
 // resource, the state lacks the object, and the journal lacks the create's end (see [neverSaved]).
