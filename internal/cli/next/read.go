@@ -77,7 +77,7 @@ func (r Reader) readJob(ctx context.Context, run *history.Run, jobs map[string]J
 	}
 	stored := &list.Items[0]
 	job := Job{
-		Command: relaunch.Decode(stored.Annotations[jobmark.Command], r.FlagsOf),
+		Command:   relaunch.Decode(stored.Annotations[jobmark.Command], r.FlagsOf),
 		Scope:     launch.ScopeOf(stored),
 		Managed:   len(stored.OwnerReferences) > 0,
 		Cancelled: stored.Annotations[jobmark.Cancelled] != "",
