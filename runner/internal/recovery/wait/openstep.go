@@ -87,7 +87,11 @@ func (s *openStep) mayBeGoing(log *provider.Log) bool {
 
 // isReliedOn reports whether a plan needs the update to have ended. The argument changed lists the addresses that the
 // plan changes. A plan that changes the object itself or one of its dependencies usually does not need the update to
-// have ended, because that plan may be the repair.
+// have ended, because that plan may be the repair. It does if the object is busy and would refuse a second update, as
+// those of EKS, RDS and ElastiCache do.
+//
+// A retry has the same files, variables, --target, --replace and --refresh as the interrupted apply. Its ephemeral
+// variables may differ.
 func (s *openStep) isReliedOn(changed []string, dependencies graph.Graph) bool {
 	isDependent := func(at string) bool {
 		return slices.Contains(dependencies.Dependencies(at), address.WithoutKeys(s.address))
