@@ -51,16 +51,20 @@ func (w *worklist) judgeMissing(released string) {
 }
 
 // spareQuestions ends the attempts that need no question, because this run deletes their objects along with a parent,
-// or overwrites them in any case.
+// overwrites them in any case, or takes them over unchanged.
 func (r *Recovery) spareQuestions() {
 	w := &r.worklist
-	mayRepeat := r.IsOwnObject != nil && r.Op == naming.Apply && !r.StopOnCutOff && !r.StopOnUnknown
+	mayRepeat := r.Op == naming.Apply && !r.StopOnCutOff && !r.StopOnUnknown
 	for _, a := range w.attempts {
 		switch {
 		case a.isSettled():
 		case r.deletesParent(a):
 			a.become(outcome{kind: leftToParent, parent: a.storedParent})
-		case mayRepeat && a.isOwnPayload() && !w.hidesDependent(a):
+		// A resumed approval does not cover the repeat of a create whose object is unknown, and its refusal would not name
+		// the candidate.
+		case mayRepeat && r.isAsRepeatLeavesIt(a) && !w.hidesDependent(a) && !r.resumes():
+			a.become(outcome{kind: unknown}) // the entry stays, so a destroy still asks until an apply has succeeded
+		case mayRepeat && r.IsOwnObject != nil && a.isOwnPayload() && !w.hidesDependent(a):
 			next := outcome{kind: madeAgain}
 			// No parent's delete removes this object, so the journal has to keep the entry until the state has the
 			// object.
@@ -71,6 +75,17 @@ func (r *Recovery) spareQuestions() {
 			r.Steps.Console.Info("the apply writes this again, because its create was interrupted", "resource", a.address)
 		}
 	}
+}
+
+// isAsRepeatLeavesIt reports whether a question is about a single object that a repeated create would take over
+// unchanged. Accepting and rejecting that object would then lead to the same state.
+func (r *Recovery) isAsRepeatLeavesIt(a *attempt) bool {
+	// The plan of the import is the better judge, because the provider knows which spellings mean the same. But that plan
+	// takes all that is in ignore_changes from the object, and a create does not.
+	create := a.planned
+	create.Before = a.shown.Before
+	return provider.IsHarmlessToRepeat(a.kind()) && r.examined(a.finding) != nil && a.shown.Unknown == nil &&
+		!a.shown.Alters("") && !(create.Alters("") && r.Root.Mentions(ignoreChanges()))
 }
 
 // isOwnPayload reports whether an interrupted create only stores a machine's bootstrap data, in a secret or at an S3

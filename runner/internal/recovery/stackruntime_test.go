@@ -178,13 +178,18 @@ func (b *block) configuration() string {
 
 // importIDs returns the imports that the recovery has put into the root, by address.
 func (s *stack) importIDs() map[string]string {
-	var root struct{ Import []struct{ To, ID string } }
+	var root struct {
+		Import []struct {
+			To, ID   string
+			Identity attributes
+		}
+	}
 	if text, err := os.ReadFile(filepath.Join(s.dir.Root, "captf_recovery_imports.tf.json")); err == nil {
 		s.must(json.Unmarshal(text, &root))
 	}
 	ids := map[string]string{}
 	for _, i := range root.Import {
-		ids[i.To] = i.ID
+		ids[i.To] = cmp.Or(i.ID, i.Identity["id"])
 	}
 	return ids
 }

@@ -131,11 +131,12 @@ func (c Change) ReplacedFor() string {
 }
 
 // Alters reports whether the plan gives a part of an argument another known value than the object has.
+// The name "" stands for all attributes.
 func (c Change) Alters(name string) bool {
 	for _, side := range []Attributes{c.Before, c.After} {
 		for path, value := range side {
 			isZero := value == "false" || value == "0" // the other side may leave it out
-			if within(path, name) && !isZero && c.isKnown(path) && c.Before[path] != c.After[path] {
+			if (name == "" || within(path, name)) && !isZero && c.isKnown(path) && c.Before[path] != c.After[path] {
 				return true
 			}
 		}

@@ -17,6 +17,8 @@ func TestUnconfirmedArgument(t *testing.T) {
 		"missing":                {planned: Attributes{"data.k": "v"}, want: "data.k"},
 		"never read":             {planned: Attributes{"wait_for_service_account_token": "true", "binary_data.k": "v"}},
 		"left to the server":     {unknown: []string{"id", "spec.0.ip"}},
+		"the server's counters":  {unknown: []string{"metadata.0.generation", "metadata.0.resource_version"}, staysUnknown: true},
+		"lost labels":            {unknown: []string{"metadata.0.generation", "metadata.0.labels"}, staysUnknown: true, want: "metadata.0.labels"},
 		"a lost password":        {unknown: []string{"data"}, want: "data"},
 		"a lost value in blocks": {unknown: []string{"spec.0.ip"}, staysUnknown: true, want: "spec.0.ip"},
 	} {

@@ -33,15 +33,20 @@ var google = Provider{
 
 const googleMachine, googleMembership = "google_compute_instance", "google_compute_instance_group_membership"
 
+// googleMember matches the types that each grant one role to one member.
+var googleMember = lazyregexp.New(`^google_\w+_iam_member$`)
+
 var googleIDs = map[string]template{
 	googleMachine:    "projects/{project}/zones/{~zone}/instances/{name}",
 	googleMembership: "{project}/{~zone}/{~instance_group}/{instance}",
+	// No lookup can find a service: its data source succeeds even for one that is off.
+	"google_project_service": "{project}/{service}",
 }
 
 func googleImportID(kind string, a, _ Attributes) string {
-	// The ID of a created IAM member has the same parts as its import ID, but joined by slashes and not by spaces.
-	if on, found := strings.CutSuffix(a["id"], "/"+a["role"]+"/"+a["member"]); found && strings.HasSuffix(kind, "_iam_member") {
-		return on + " " + a["role"] + " " + a["member"]
+	// The ID of an IAM member begins with what the role is granted on. Its import ID has spaces in place of the slashes.
+	if on, _, found := strings.Cut(a["id"], "/"+a["role"]+"/"); found && googleMember().MatchString(kind) {
+		return template(on+" {role} {member}[ {condition.0.title}]").fill(a, a)
 	}
 	return googleIDs[kind].fill(a, a)
 }

@@ -12,8 +12,9 @@ import (
 func CreatesAtOnce(kind string) bool { return Of(kind) == &kubernetes || Of(kind) == &helm }
 
 // kubeUnread matches the attribute paths that the import of a Kubernetes object does not fill. These are the arguments
-// that only steer the provider, and the labels and annotations that the provider regards as internal to Kubernetes.
-var kubeUnread = lazyregexp.New(`^(wait|target_state|timeouts|manifest|field_manager|computed_fields)|_wo_revision$|\.(labels|annotations)\.([^/]*\.)?kubernetes\.io/`)
+// that only steer the provider, and the labels and annotations that the provider regards as internal to Kubernetes. It
+// also matches the server's counters, which newer providers leave unknown if the plan of an import has an update.
+var kubeUnread = lazyregexp.New(`^(wait|target_state|timeouts|manifest|field_manager|computed_fields)|(_wo_revision|metadata\.0\.(generation|resource_version))$|\.(labels|annotations)\.([^/]*\.)?kubernetes\.io/`)
 
 // ImportReads reports whether an import is known to read the attribute at a path. If the imported object lacks
 // such an attribute, the real object lacks it too.

@@ -7,9 +7,11 @@ import (
 	"errors"
 	"io"
 	"strconv"
+	"strings"
 
 	tfjson "github.com/hashicorp/terraform-json"
 
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -106,7 +108,7 @@ func readLists(out io.Reader, lists map[string]list, answers map[string]Answer) 
 			settled = append(settled, name)
 		}
 		for _, c := range lists[generatedName().FindString(line.Found.Address)].creates {
-			if line.Found.Object.ID() != "" {
+			if c.hasIdentity(line.Found.Object, line.Found.Identity) {
 				sofar[c.Address].consider(line.Found.Object, line.Found.Identity)
 			}
 		}
@@ -116,4 +118,26 @@ func readLists(out io.Reader, lists map[string]list, answers map[string]Answer) 
 			}
 		}
 	}
+}
+
+// spelling matches the parts of a value that a list may write otherwise: the start of a link or an ARN, and a final dot.
+var spelling = lazyregexp.New(`^.*[/:]|\.$`)
+
+// hasIdentity reports whether a listed object has an ID, and the planned value in each argument that its resource
+// identity names, such as the bucket of an aws_s3_bucket_policy. Case does not count, because Google lists an address in
+// lower case. Places are left to the [sieve].
+//
+// Some of Google's lists leave an object's name empty, and its ID then lacks the name too. Such an object never fits, so
+// that the other ways search for it.
+func (c Create) hasIdentity(o object.Attributes, identity json.RawMessage) bool {
+	var parts map[string]json.RawMessage
+	_ = json.Unmarshal(identity, &parts) // a list may give no identity
+	for name := range parts {
+		listed, planned := spelling().ReplaceAllString(o[name], ""), spelling().ReplaceAllString(c.After[name], "")
+		fits := o[name] != "" && (planned == "" || strings.EqualFold(listed, planned))
+		if !fits && c.Configured[name] && c.MaySet(name) && !c.IsPlace(name) {
+			return false
+		}
+	}
+	return o.ID() != ""
 }

@@ -73,6 +73,7 @@ func TestComposedIDs(t *testing.T) {
 		{"aws_apigatewayv2_route", "", object.Attributes{"api_id": "a"}, ""},
 		{"aws_iam_role", "x", object.Attributes{"name": "x"}, ""},
 		{"aws_widget", "w", object.Attributes{"region": "west"}, "w@west"},
+		{"google_project_service", "", object.Attributes{"project": "p", "service": "run.googleapis.com"}, "p/run.googleapis.com"},
 		{"helm_release", "shop", object.Attributes{"name": "shop", "namespace": "n"}, "n/shop"},
 	} {
 		c, got := create(tt.kind, tt.planned), ""

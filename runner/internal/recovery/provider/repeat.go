@@ -1,0 +1,38 @@
+package provider
+
+import "slices"
+
+// IsHarmlessToRepeat reports whether the create of a type takes over an existing object, so that a repeat succeeds and
+// makes no second one. It may overwrite the object's values, whoever has set them.
+func IsHarmlessToRepeat(kind string) bool {
+	switch kind {
+	case "aws_autoscaling_policy",
+		"aws_s3_bucket_lifecycle_configuration",
+		"aws_s3_bucket_policy",
+		"aws_s3_bucket_server_side_encryption_configuration",
+		"google_project_service":
+		return true
+	}
+	return googleMember().MatchString(kind)
+}
+
+// refusedIfRepeated lists the resource types in CAPTF's modules for which the cloud refuses a repeated create, so that
+// no duplicate can arise.
+var refusedIfRepeated = []string{
+	"aws_vpc_security_group_egress_rule",
+	"aws_vpc_security_group_ingress_rule",
+	"azurerm_lb_probe",
+	"oci_identity_dynamic_group",
+	"oci_identity_policy",
+	"oci_network_load_balancer_backend",
+	"oci_network_load_balancer_backend_set",
+	"oci_network_load_balancer_listener",
+	"openstack_lb_member_v2",
+	"openstack_networking_secgroup_rule_v2",
+}
+
+// CanBeRepeated reports whether an apply may safely repeat an interrupted create of this type, without knowing whether
+// the first create has left an object.
+func CanBeRepeated(kind string) bool {
+	return IsHarmlessToRepeat(kind) || slices.Contains(refusedIfRepeated, kind) || IsAttachment(kind)
+}
