@@ -3,6 +3,7 @@ package runner
 import (
 	"log/slog"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -107,6 +108,27 @@ func TestReplacedHomeIsNamedIfTheRootMayMissIt(t *testing.T) {
 		}
 		if before, after := warnings(), warnings("HOME"); before != row.want || after != 0 {
 			t.Errorf("%s: %d warnings, and %d with the flag; want %d and none", name, before, after, row.want)
+		}
+	}
+}
+
+func TestLowerParallelismIsNotDropped(t *testing.T) {
+	for name, row := range map[string]struct {
+		change func(*Options)
+		want   string
+	}{
+		"a plain Job":      {func(*Options) {}, "-parallelism=1"},
+		"a launcher's Job": {func(o *Options) { o.JobName = launchersJob }, "-parallelism=1"},
+		"the flag":         {func(o *Options) { o.Parallelism = 20 }, "-parallelism=20"},
+		"CAPTF":            {func(o *Options) { o.Dialect = result.CAPTF }, ""},
+	} {
+		r := newPlainRun(t)
+		r.options.DryRun = true
+		r.environ = []string{"TF_CLI_ARGS_apply=-parallelism=1"}
+		row.change(&r.options)
+		out, _ := r.scripted(result.ExitDone, "")
+		if got := regexp.MustCompile(`-parallelism=\d+`).FindString(out); got != row.want {
+			t.Errorf("%s: want %q in\n%s", name, row.want, out)
 		}
 	}
 }

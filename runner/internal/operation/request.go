@@ -42,6 +42,7 @@ type Request struct {
 	RestoreResources int
 	PrintDiff        bool // print the plan's diff, because a person reads it in the run's output
 	PrintsNoChanges  bool // with PrintDiff and KeepDiff, print the text of a plan without changes too
+	PrintsTotal      bool // without PrintDiff, a plan prints its total, because no launcher does
 	Checkpoints      recorder.Checkpoints
 	PlanJSON         []Keep // each gets the JSON of the plan
 	Exec             statecmd.Command
