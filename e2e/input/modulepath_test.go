@@ -107,6 +107,24 @@ state { method = method.aes_gcm.m }`)
 	wantNoChangesInDebug(t, f, asRoot)
 }
 
+func TestRefreshFromACheckoutReplacesNothing(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f := harness.New(t, runtime, harness.NewOpaque)
+		_, asRoot := callDownloaded(t, f, keepsItsPath+`output "path" { value = path.module }`)
+		f.Write(t, "outputs.tf", `output "path" { value = module.m.path }`)
+		f.Must(t, 0, "apply") // --config gives the absolute path
+		state := f.Dir + "/kept.tfstate"
+		bare(t, f, "init")
+		bare(t, f, "apply", "-refresh-only", "-auto-approve", "-state="+state)
+		if text, err := os.ReadFile(state); !strings.Contains(string(text), `".terraform/modules/m"`) {
+			t.Fatalf("the refresh has not written the bare path: %v\n%s", err, text)
+		}
+		f.Stub(t, `[ "$1" = version ] || echo "a line of a script"; exec "$REAL" "$@"`)
+		harness.WantChanges(t, f.Must(t, 0, "apply", asRoot...), result.Changes{OutputChanges: 1})
+	})
+}
+
 func TestKilledApplyOfADownloadedModuleEndsLikeAnUndisturbedOne(t *testing.T) {
 	t.Parallel()
 	f, k := harness.ClusterFixture(t, tools.AnyRuntime(t))

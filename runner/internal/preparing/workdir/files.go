@@ -26,6 +26,14 @@ func Absent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }
 
+// Relink replaces whatever is at the path link with a symbolic link to target.
+func Relink(target, link string) error {
+	if err := os.RemoveAll(link); err != nil {
+		return err
+	}
+	return os.Symlink(target, link)
+}
+
 // List returns the sorted paths in a directory whose names have this prefix and suffix. A
 // missing directory has none. Unlike filepath.Glob, List returns an error if the directory
 // cannot be read.
