@@ -43,3 +43,22 @@ func TestWhatTiesAStackToItsState(t *testing.T) {
 		})
 	}
 }
+
+func TestAdviceForABackendBlockKeepsItsState(t *testing.T) {
+	const moveFirst = "first move its state, or everything is created again"
+	r := newStackRun(t)
+	r.keepOwnBackend()
+	r.options.OwnBackend = false
+	_, message := r.scripted(result.ExitUsage, "")
+	if !strings.Contains(message, "add --own-backend") || !strings.Contains(message, moveFirst) || strings.Contains(message, "state push") {
+		t.Errorf("the refusal is: %s", message)
+	}
+	r.options.OwnBackend = true
+	r.scripted(result.ExitDone, "")
+
+	r = newStackRun(t)
+	r.write("src/main.tf", strings.Replace(s3Block, "s3", "local", 1))
+	if _, message := r.scripted(result.ExitUsage, ""); strings.Contains(message, "--own-backend") || !strings.Contains(message, moveFirst) {
+		t.Errorf("a local state would not outlive the pod, but the refusal is: %s", message)
+	}
+}
