@@ -118,5 +118,11 @@ func leavePrivate(file string, flags, environ []string) error {
 	}
 	text, _ := json.Marshal(private) // cannot fail for strings
 	self, err := os.Executable()
-	return cmp.Or(err, os.WriteFile(file, text, 0o600), os.Symlink(self, filepath.Join(filepath.Dir(file), runflag.WaitingLink)))
+	if err == nil {
+		err = os.WriteFile(file, text, 0o600)
+	}
+	if err != nil {
+		return err
+	}
+	return os.Symlink(self, filepath.Join(filepath.Dir(file), runflag.WaitingLink))
 }

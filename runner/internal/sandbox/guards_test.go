@@ -273,3 +273,19 @@ func TestPolicyChecksOnlyAPlanWithChanges(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedStepEndsTheOpening(t *testing.T) {
+	for _, isBroken := range []bool{false, true} {
+		g := onS3(t)
+		module := filepath.Join(g.Dir.Data(), "modules", "m")
+		filetest.Put(t, module+"/main.tf", `output "a" { value = path.module }`)
+		filetest.Put(t, module+"/../modules.json", `{"Modules": [{"Key": "", "Dir": "."}, {"Key": "m", "Dir": "`+module+`"}]}`)
+		if isBroken {
+			g.put("fails", "copy version") // which decides whether such a file counts
+			filetest.Put(t, module+"/more.tofu", "")
+		}
+		if err := g.Open(t.Context()); (err != nil) != isBroken || g.hasRun("copy state pull") == isBroken {
+			t.Errorf("broken %t: %v, after:\n%s", isBroken, err, g.text(g.top, "commands"))
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package sandbox
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
 
@@ -41,7 +40,13 @@ func moveToCopy(from *source.Source, tree string) error {
 	}
 	moved := filepath.Join(filepath.Dir(copied.Dir()), ".captf-work", "root")
 	link, _ := filepath.Rel(filepath.Dir(rootDir), moved) // it has to work outside of docker's container too
-	if err := cmp.Or(os.Mkdir(filepath.Dir(moved), 0o700), os.Rename(rootDir, moved), os.Symlink(link, rootDir)); err != nil {
+	if err = os.Mkdir(filepath.Dir(moved), 0o700); err == nil {
+		err = os.Rename(rootDir, moved)
+	}
+	if err == nil {
+		err = os.Symlink(link, rootDir)
+	}
+	if err != nil {
 		return failure.Workdir(err)
 	}
 	return nil

@@ -151,7 +151,9 @@ func (r *Replay) Write(dir string) error {
 	}
 	defer root.Close()
 	for _, name := range r.folders {
-		err = cmp.Or(err, root.MkdirAll(name, 0o700))
+		if err := root.MkdirAll(name, 0o700); err != nil {
+			return err
+		}
 	}
 	r.files[Script] = []byte(r.script(dir))
 	for name, content := range r.files {
@@ -159,11 +161,18 @@ func (r *Replay) Write(dir string) error {
 		if r.programs[name] {
 			mode = 0o700
 		}
-		err = cmp.Or(err, root.MkdirAll(path.Dir(name), 0o700), root.WriteFile(name, content, mode))
+		if err := root.MkdirAll(path.Dir(name), 0o700); err != nil {
+			return err
+		}
+		if err := root.WriteFile(name, content, mode); err != nil {
+			return err
+		}
 	}
 	for name, target := range r.links {
 		// Not every file system has links. Only a policy needs these, and it says so if they are missing.
-		_ = cmp.Or(root.MkdirAll(path.Dir(name), 0o700), root.Symlink(target, name))
+		if root.MkdirAll(path.Dir(name), 0o700) == nil {
+			_ = root.Symlink(target, name)
+		}
 	}
-	return err
+	return nil
 }

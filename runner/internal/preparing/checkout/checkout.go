@@ -54,7 +54,7 @@ func (c *Checkout) Run(ctx context.Context) (commit string, err error) {
 		commit, err = c.withRetries(ctx)
 		return err
 	})
-	return commit, cmp.Or(err, c.Dir.DropErrored())
+	return commit, cmp.Or(err, c.Dir.DropErrored()) // also after an error, since the tree may be there in part
 }
 
 // environ returns git's environment. It keeps the image's settings for proxies and certificates, but drops the
@@ -107,7 +107,10 @@ func (c *Checkout) withRetries(ctx context.Context) (string, error) {
 // try.
 func (c *Checkout) attempt(ctx context.Context) (commit string, err error) {
 	tree := c.Dir.Tree()
-	if err := cmp.Or(os.RemoveAll(tree), os.Mkdir(tree, 0o700)); err != nil {
+	if err := os.RemoveAll(tree); err != nil {
+		return "", failure.Workdir(err)
+	}
+	if err := os.Mkdir(tree, 0o700); err != nil {
 		return "", failure.Workdir(err)
 	}
 	if _, err := c.run(ctx, "init", "--quiet", "--template="); err != nil {

@@ -72,7 +72,9 @@ func (l Login) Write(dir string, source gitsource.Source) (env []string, err err
 	err = os.Mkdir(dir, 0o700)
 	file := func(name, text string) string {
 		path := filepath.Join(dir, name)
-		err = cmp.Or(err, os.WriteFile(path, []byte(strings.ReplaceAll(text, "\r\n", "\n")+"\n"), 0o600))
+		if err == nil { // others may be able to read a directory that exists already
+			err = os.WriteFile(path, []byte(strings.ReplaceAll(text, "\r\n", "\n")+"\n"), 0o600)
+		}
 		return path
 	}
 	if l.token != "" {

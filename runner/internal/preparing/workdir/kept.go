@@ -2,7 +2,6 @@ package workdir
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -144,7 +143,10 @@ func (d *Dir) noteBackends() error {
 			continue
 		}
 		if err == nil {
-			err = errors.Join(os.WriteFile(WorkspaceNote(path), []byte(d.Workspace()), 0o600), os.WriteFile(BackendNote(path), data, 0o600))
+			err = os.WriteFile(WorkspaceNote(path), []byte(d.Workspace()), 0o600)
+		}
+		if err == nil { // last, because a state that has this note is not looked at again
+			err = os.WriteFile(BackendNote(path), data, 0o600)
 		}
 		if err != nil {
 			return failure.Workdir(err)

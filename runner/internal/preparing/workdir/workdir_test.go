@@ -1,7 +1,9 @@
 package workdir
 
 import (
+	"errors"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -60,5 +62,23 @@ func TestCopyFileBlames(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), row.want) || strings.Contains(err.Error(), "--config") != (row.want == "--config") {
 			t.Errorf("from %s to %s: %v, want it to name %s only", row.from, row.to, err, row.want)
 		}
+	}
+}
+
+func TestKeptStateIsNotedAgainIfItsWorkspaceWasNot(t *testing.T) {
+	d := At(t.TempDir())
+	kept := filepath.Join(d.Path, keptPrefix+"1"+keptSuffix)
+	filetest.Put(t, kept, "{}")
+	filetest.Put(t, d.Configured(), "{}")
+	filetest.Put(t, d.Selected(), "prod")
+	filetest.Put(t, WorkspaceNote(kept)+"/in the way", "")
+	if d.noteBackends() == nil {
+		t.Fatal("the note cannot have been written")
+	}
+	if err := errors.Join(os.RemoveAll(WorkspaceNote(kept)), d.noteBackends()); err != nil {
+		t.Fatal(err)
+	}
+	if note, err := os.ReadFile(WorkspaceNote(kept)); string(note) != "prod" {
+		t.Errorf("the state would count as one of another workspace: %q, %v", note, err)
 	}
 }

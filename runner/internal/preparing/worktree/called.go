@@ -1,7 +1,6 @@
 package worktree
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -35,7 +34,7 @@ func Called(work *workdir.Dir) error {
 			}
 			twin = copied.Dir()
 		}
-		if err := cmp.Or(os.Remove(link), os.Symlink(twin, link)); err != nil {
+		if err := workdir.Relink(twin, link); err != nil {
 			return failure.Workdir(err)
 		}
 	}

@@ -202,8 +202,11 @@ func move(from, to string, info fs.FileInfo) error {
 func copyOver(from, to string, info fs.FileInfo) error {
 	if target, err := os.Readlink(from); err == nil {
 		link := to + "." + rand.Text()
+		if err := os.Symlink(target, link); err != nil {
+			return err
+		}
 		defer os.Remove(link)
-		return cmp.Or(os.Symlink(target, link), os.Rename(link, to))
+		return os.Rename(link, to)
 	}
 	if !info.Mode().IsRegular() {
 		return nil
