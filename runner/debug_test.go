@@ -88,3 +88,26 @@ func TestRunWithADebugLogWarnsOfItsCredentials(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceOfDebugForOwnBackendLeadsToAPlan(t *testing.T) {
+	r := newPlainRun(t)
+	r.write("src/main.tf", s3Block)
+	r.useScript(`state) exit ;; show) echo '{"format_version": "1.2"}'; exit ;;`)
+	r.options.BackendConfig, r.options.OwnBackend = nil, true
+	if code, err := r.debug(); code != result.ExitUsage || !strings.Contains(fmt.Sprint(err), "leave it out") {
+		t.Errorf("exit %d: %v", code, err)
+	}
+	r.options.OwnBackend = false
+	if code, err := r.debug(); code != result.ExitDone {
+		t.Errorf("without the flag, exit %d: %v", code, err)
+	}
+}
+
+func TestRefusedPolicyCreatesNoDebugLog(t *testing.T) {
+	r := newPodRun(t)
+	r.options.Policy, r.options.DebugLog = "/no/policy", filepath.Join(r.dir, "debug.log")
+	r.ends(result.ExitUsage, "--policy")
+	if _, err := os.Stat(r.options.DebugLog); err == nil {
+		t.Error("the log exists")
+	}
+}

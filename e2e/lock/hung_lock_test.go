@@ -140,12 +140,13 @@ func TestDebugOnASlowOrSilentStore(t *testing.T) {
 	var rows sync.WaitGroup
 	defer rows.Wait()
 	row := func(name string, code int, text string, prepare func(*testing.T) *harness.Fixture) {
+		const reminder = "still waiting for"
 		rows.Go(func() {
 			t.Run(name, func(t *testing.T) {
 				f := prepare(t)
 				f.Timeout = mostSilent
-				if o := f.Debug(t, code, "--lock-timeout", "1"); !strings.Contains(o.Stdout+o.Stderr, text) {
-					t.Errorf("want %q:\n%s", text, o)
+				if o := f.Debug(t, code, "--lock-timeout", "1"); !strings.Contains(o.Stdout+o.Stderr, text) || !strings.Contains(o.Stderr, reminder) {
+					t.Errorf("want %q and %q:\n%s", reminder, text, o)
 				}
 			})
 		})
