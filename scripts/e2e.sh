@@ -29,7 +29,9 @@ rm -rf .tools/layout
 scripts/cluster.sh packages # the stock images get this machine's jq
 scripts/images.sh all .tools/layout
 # Only a test of full-only.txt needs this one.
-[ -n "$skip_cluster" ] || .tools/bin/image --stages dist/stock -f e2e/cluster/testdata/theirs/Dockerfile -t localhost/theirs:dev -o .tools/layout .
+if [ "$SHORT" = false ] || [ $# -gt 0 ]; then
+	.tools/bin/image --stages dist/stock -f e2e/cluster/testdata/theirs/Dockerfile -t localhost/theirs:dev -o .tools/layout .
+fi
 scripts/docker.sh packages
 # These need the packages, but no cluster, and mostly wait. Their failure must not hide the results of the cluster's tests.
 pipelines=0

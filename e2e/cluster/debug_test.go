@@ -49,7 +49,7 @@ func (s *subject) debug(t *testing.T, code int, args ...string) debugging {
 	}
 	d := debugging{p, strings.TrimSpace(string(out)), said.String()}
 	if filepath.IsAbs(d.script) {
-		d.types(t, `! find "$(dirname RUN)" -perm /077 | grep .`, 0)
+		d.types(t, `! find "$(dirname RUN)" ! -type l -perm /077 | grep .`, 0) // the mode of a link means nothing
 	}
 	return d
 }

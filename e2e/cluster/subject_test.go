@@ -55,7 +55,14 @@ func newSubject(t *testing.T, runtime string) *subject {
 	if _, err := s.client.CoreV1().Namespaces().Create(t.Context(), namespace, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { tryKubectl(t, "delete", "namespace", name, "--wait=false") })
+	t.Cleanup(func() {
+		if t.Failed() { // a wait that has timed out does not say that a pod lacks its image, for example
+			status, _ := tryKubectl(t, "-n", name, "get", "pods")
+			warnings, _ := tryKubectl(t, "-n", name, "get", "events", "--field-selector=type=Warning")
+			t.Logf("the pods and the warnings in %s:\n%s%s", name, status, warnings)
+		}
+		tryKubectl(t, "delete", "namespace", name, "--wait=false")
+	})
 	kubectl(t, "-n", name, "apply", "-f", deploy(t, "rbac.yaml"))
 	s.volume(t)
 	s.pods = watchPods(t, s.client.CoreV1().Pods(name))
