@@ -60,6 +60,7 @@ privileged: tools ## the tests that mount disks, change owners or run as PID 1 (
 
 e2e: tools ## the tests in docker and in a temporary cluster (as root; installs Debian packages)
 	test -d .tools/providers || scripts/tools/conda.sh providers
+	$(if $(filter-out 0,$(FULL)),scripts/tools/conda.sh clouds)
 	scripts/e2e.sh
 
 browser: ## the tests of the state server's page in Chromium (installs a Debian package)
@@ -69,15 +70,11 @@ browser: ## the tests of the state server's page in Chromium (installs a Debian 
 downloads: ## the tests of how demo and test get their tools, against a mirror on loopback (needs micromamba)
 	go test -C scripts/tools/download -trimpath -count=1 .
 
-full: ## before a release: all that CI runs, without -short and with the race detector (as root)
-	scripts/tools/build.sh tofu # adds the release of images/opentofu to the matrix
-	FULL=1 $(MAKE) -k test race lint matrix-tools integration matrix privileged e2e browser downloads
-	GOOS=darwin go vet -trimpath ./...
-	scripts/newest.sh
+full: ## before a release: all that CI runs, without -short and with the race detector (hours, as root); PARTS="unit lint" runs some
+	@scripts/parts.sh full $(PARTS)
 
-torture: tools ## kill, stop and starve runs at every moment, and check that nothing is lost (an hour or more, as root)
-	scripts/tools/conda.sh providers aws clouds services
-	scripts/torture.sh
+torture: ## before a release: kill, stop and starve runs at every moment, and check that nothing is lost (hours, as root); takes PARTS too
+	@scripts/parts.sh torture $(PARTS)
 
 rates: tools ## interrupt applies at random moments, and count those that finish (about two hours, as root)
 	scripts/tools/conda.sh providers aws clouds services terragrunt

@@ -12,6 +12,7 @@
 #   JOBS     how many packages of a tagged tier run at once (default: 2); most start an API server
 #   ONLY     a file with lines FILE:NAME; a tagged tier runs only those tests
 #   RACE=1   use the race detector, which needs a C compiler (default: only with FULL=1)
+#   SLICE    such as 1/3, 2/3 and 3/3, which share out the tests of a tagged tier
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/env.sh
@@ -68,6 +69,7 @@ case $tier in matrix | privileged) fixtures=integration ;; esac
 tags=$tier${fixtures:+,$fixtures}
 comm -13 <(test_files "$fixtures" "${packages[@]}") <(test_files "$tags" "${packages[@]}") | test_names >"$tests" || true
 [ -z "${ONLY:-}" ] || { grep -Fxf "$ONLY" "$tests" >"$tmp/only" && mv "$tmp/only" "$tests"; }
+[ -z "${SLICE:-}" ] || { split -n "r/$SLICE" "$tests" >"$tmp/slice" && mv "$tmp/slice" "$tests"; }
 
 # Its tests hold runs to a time limit, which a busy machine could break. So it runs last, and alone.
 alone=$PWD/e2e/signal

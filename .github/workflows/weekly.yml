@@ -5,10 +5,25 @@ on:
   workflow_dispatch:
 permissions: {contents: read}
 jobs:
-  full:
+  parts:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs: {list: "${{ steps.parts.outputs.list }}"}
+    steps:
+      - uses: actions/checkout@v6
+        with: {persist-credentials: false}
+      - id: parts
+        run: echo "list=$(scripts/parts.sh list)" >>"$GITHUB_OUTPUT"
+
+  part: # of make full or make torture
+    needs: parts
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.list) }}
     runs-on: ubuntu-24.04
     container: {image: "golang:1.26-bookworm", options: --privileged --cgroupns=host --init} # as for e2e in test.yml
-    timeout-minutes: 300
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
         with: {persist-credentials: false, fetch-depth: 0}
@@ -19,7 +34,7 @@ jobs:
         with:
           path: ~/.cache/captf-runner/tools
           key: tools-full-${{ hashFiles('scripts/tools/**') }}
-      - run: make full
+      - run: make ${{ matrix.part }}
 
   newest:
     runs-on: ubuntu-24.04
