@@ -22,6 +22,7 @@ releases=(
 	fa2ff6da200ad782bbdba2a7d0d8aec988619e08
 	5b1c85eef42d0ada7f4358e8c8e3fa3f6bb0dd2e
 	97e0cc1635850987eb3d3f1b44d62e7ba4d79183
+	dbc62f981e62a947767d4dddcbf5af1a5935f89f
 )
 [ "${FULL:-0}" != 0 ] || releases=("${releases[-1]}")
 

@@ -11,7 +11,7 @@ func TestFlags(t *testing.T) {
 	released := map[string][]string{} // by command
 	for _, release := range []string{
 		"d457942", "abae404", "b827d82", "8c875b8", "3f5b0a3", "5941a4e8", "e72d6b80", "fbfa05a0", "8d9c554f",
-		"8065c67e", "7992064a", "beb5a56e", "8acafceb", "0638ff91", "fa2ff6da", "5b1c85ee", "97e0cc16",
+		"8065c67e", "7992064a", "beb5a56e", "8acafceb", "0638ff91", "fa2ff6da", "5b1c85ee", "97e0cc16", "dbc62f98",
 	} {
 		for line := range strings.Lines(string(read(t, "testdata/flags-"+release+".txt"))) {
 			command, names, _ := strings.Cut(line, ":")
