@@ -156,3 +156,17 @@ func TestGrantAmongOthersInItsProject(t *testing.T) {
 		s.want(goesOn, "a="+b.object["id"], "")
 	})
 }
+
+// The import of a service does not read the arguments that say how it is disabled.
+func TestServiceOfGoogleIsEnabledAgain(t *testing.T) {
+	service := func(s *stack) *block {
+		b := s.started("google_project_service.a", "p/run", "project", "p", "service", "run")
+		b.arguments = with(b.arguments, "deletion_policy", "DELETE", "disable_on_destroy", "true", "disable_dependent_services", "true")
+		return b
+	}
+	scenarios{
+		"it is off": {goesOn, "", "do not exist", func(s *stack) { clear(service(s).cloud) }},
+		"it is on":  {goesOn, "", orphans, func(s *stack) { service(s) }},
+		"a destroy": {asks, "", "it may be p/run", func(s *stack) { service(s); s.op = naming.Destroy }},
+	}.check(t)
+}

@@ -29,12 +29,10 @@ var google = Provider{
 		"google_container_cluster":     {"deleted the default node pool", func(a Attributes) bool { return a["remove_default_node_pool"] == "true" }},
 		"google_sql_database_instance": {"deleted the user root", mayHaveRootUser},
 	},
+	neverReturned: map[string][]string{"google_project_service": {"deletion_policy", "disable_dependent_services", "disable_on_destroy"}},
 }
 
 const googleMachine, googleMembership = "google_compute_instance", "google_compute_instance_group_membership"
-
-// googleMember matches the types that each grant one role to one member.
-var googleMember = lazyregexp.New(`^google_\w+_iam_member$`)
 
 var googleIDs = map[string]template{
 	googleMachine:    "projects/{project}/zones/{~zone}/instances/{name}",
@@ -45,7 +43,7 @@ var googleIDs = map[string]template{
 
 func googleImportID(kind string, a, _ Attributes) string {
 	// The ID of an IAM member begins with what the role is granted on. Its import ID has spaces in place of the slashes.
-	if on, _, found := strings.Cut(a["id"], "/"+a["role"]+"/"); found && googleMember().MatchString(kind) {
+	if on, _, found := strings.Cut(a["id"], "/"+a["role"]+"/"); found && strings.HasSuffix(kind, "_iam_member") {
 		return template(on+" {role} {member}[ {condition.0.title}]").fill(a, a)
 	}
 	return googleIDs[kind].fill(a, a)

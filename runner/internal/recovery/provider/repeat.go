@@ -1,20 +1,16 @@
 package provider
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+)
+
+var harmlessToRepeat = lazyregexp.New(`^(aws_autoscaling_policy|aws_s3_bucket_(lifecycle_configuration|policy|server_side_encryption_configuration)|google_project_service|google_\w+_iam_member)$`)
 
 // IsHarmlessToRepeat reports whether the create of a type takes over an existing object, so that a repeat succeeds and
 // makes no second one. It may overwrite the object's values, whoever has set them.
-func IsHarmlessToRepeat(kind string) bool {
-	switch kind {
-	case "aws_autoscaling_policy",
-		"aws_s3_bucket_lifecycle_configuration",
-		"aws_s3_bucket_policy",
-		"aws_s3_bucket_server_side_encryption_configuration",
-		"google_project_service":
-		return true
-	}
-	return googleMember().MatchString(kind)
-}
+func IsHarmlessToRepeat(kind string) bool { return harmlessToRepeat().MatchString(kind) }
 
 // refusedIfRepeated lists the resource types in CAPTF's modules for which the cloud refuses a repeated create, so that
 // no duplicate can arise.

@@ -21,7 +21,8 @@ func TestNoMachineCanBeRepeated(t *testing.T) {
 func TestOnlyACreateThatTakesOverIsHarmlessToRepeat(t *testing.T) {
 	for kind, want := range map[string]bool{
 		"aws_s3_bucket_lifecycle_configuration": true, "google_project_service": true, "google_pubsub_topic_iam_member": true,
-		"google_project_iam_policy": false, "other_iam_member": false, "openstack_lb_member_v2": false, "aws_ecs_task_definition": false,
+		"aws_autoscaling_policy": true, "aws_s3_bucket_server_side_encryption_configuration": true,
+		"google_project_service_identity": false, "google_project_iam_policy": false, "other_iam_member": false, "openstack_lb_member_v2": false, "aws_ecs_task_definition": false,
 	} {
 		if got := provider.IsHarmlessToRepeat(kind); got != want {
 			t.Errorf("%s: got %t", kind, got)

@@ -133,9 +133,8 @@ func (c Create) hasIdentity(o object.Attributes, identity json.RawMessage) bool 
 	var parts map[string]json.RawMessage
 	_ = json.Unmarshal(identity, &parts) // a list may give no identity
 	for name := range parts {
-		listed, planned := spelling().ReplaceAllString(o[name], ""), spelling().ReplaceAllString(c.After[name], "")
-		fits := o[name] != "" && (planned == "" || strings.EqualFold(listed, planned))
-		if !fits && c.Configured[name] && c.MaySet(name) && !c.IsPlace(name) {
+		if c.Configured[name] && c.MaySet(name) && !c.IsPlace(name) && (o[name] == "" ||
+			c.After[name] != "" && !strings.EqualFold(spelling().ReplaceAllString(o[name], ""), spelling().ReplaceAllString(c.After[name], ""))) {
 			return false
 		}
 	}
