@@ -96,8 +96,8 @@ from it. The updates and actions that were interrupted follow. This command neve
 	which.flags(c)
 	out.listFlags(c)
 	c.Flags().StringVar(&file, "file", "", "the journal of a run with --local or --rescue-dir, instead of STACK")
-	c.Flags().StringArrayVar(&edits.imports, "import", nil, "ADDRESS=ID by which the next apply or destroy imports it; repeatable")
-	c.Flags().StringArrayVar(&edits.dismiss, "dismiss", nil, "forget this ADDRESS, because its object does not exist or is taken care of, or its update or this action was checked; repeatable")
+	c.Flags().StringArrayVar(&edits.imports, "import", nil, "let the next apply or destroy import this `ADDRESS=ID`; repeatable")
+	c.Flags().StringArrayVar(&edits.dismiss, "dismiss", nil, "forget this `ADDRESS`, because its object does not exist or is taken care of, or its update or this action was checked; repeatable")
 	c.Flags().BoolVar(&edits.dismissUnknown, "dismiss-unknown", false, "forget every address whose status is unknown")
 	return c
 }

@@ -15,7 +15,7 @@ const pageLimit = 500
 
 func (a *App) history(ctx context.Context, args []string) error {
 	o := a.options("history")
-	limit := o.Int("n", 0, "at most this `many`; 0 is all")
+	limit := o.Int("n", 0, "largest `number` of versions to list; 0 lists all")
 	rest, err := o.parse(args, 1)
 	if err != nil {
 		return err

@@ -45,7 +45,7 @@ func (a *App) parseServe(args []string) (serveOptions, error) {
 	o.BoolVar(&s.rules.RequireLock, "require-lock", false, "refuse writes without a lock")
 	o.BoolVar(&s.rules.AllowEmptyUnlock, "allow-empty-unlock", false, "let Terraform's force-unlock, which names no lock, break any")
 	o.Int64Var(&s.maxBody, "max-body", statesrv.DefaultMaxBody, "most `bytes` of a state")
-	o.IntVar(&s.prune.MaxVersions, "max-versions", 0, "keep the bytes of this `many` versions of a state; 0 keeps all")
+	o.IntVar(&s.prune.MaxVersions, "max-versions", 0, "keep the bytes of this `number` of versions of a state; 0 keeps all")
 	o.Func("max-age", "keep the bytes of a version for this `time` after the next one, as 90d or 36h; without it for ever", s.setMaxAge)
 	o.BoolVar(&s.webAdmin, "web-admin", false, "let the web page release locks and restore versions; needs users")
 	s.accessFlags(o)
