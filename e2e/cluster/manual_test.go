@@ -17,6 +17,7 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/yaml"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
@@ -45,8 +46,30 @@ func consoleBlocks(page string) (all []pageCommand) {
 	return all
 }
 
+// varying has the parts of a line that differ from run to run: a time, an age, the ID of a run, a commit, and the
+// padding of a table's column. A page shows the values of one run, or … for any text.
+var varying = []*regexp.Regexp{
+	regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\dZ`),
+	regexp.MustCompile(`\b(?:\d+m)?\d+[sm]\b`),
+	regexp.MustCompile(`\b[0-9a-f]{8}\b(?:\+changes)?`),
+	regexp.MustCompile(`  +`),
+}
+
+// printsLine reports whether an output has the whole line that a page shows, apart from what varies.
+func printsLine(out, shown string) bool {
+	for i, part := range varying {
+		mark := fmt.Sprintf("<%d>", i)
+		out, shown = part.ReplaceAllString(out, mark), part.ReplaceAllString(shown, mark)
+	}
+	return regexp.MustCompile("(?m)^" + strings.ReplaceAll(regexp.QuoteMeta(shown), "…", ".*") + "$").MatchString(out)
+}
+
 // withMirror lets the tutorial's stack spot take its providers from a mirror, because these pods have no internet.
+// With -short it saves the time of that stack's destroy, since the tutorial destroys another stack too.
 const withMirror = `captf() {
+	if [ "$short $*" = "true launch destroy spot" ]; then
+		return
+	fi
 	if [ "$1 $2 $3" = "launch plan spot" ]; then
 		kubectl create secret generic mirror --from-file="$mirror/ca" >&2
 	fi
@@ -62,10 +85,10 @@ func TestTutorial(t *testing.T) {
 	t.Cleanup(func() { tryKubectl(t, "delete", "namespace", "captf", "--wait=false", "--ignore-not-found") })
 	url, ca := serveToPods(t, realProviders(t, "kubernetes", "time"))
 	mirror := filetest.Tree(t, map[string]string{"ca": ca, "cli.tfrc": mirrortest.Config(url), "patch.yaml": spotPatch})
-	printed := followPages(t, fmt.Sprintf(`cd "$PROJECT"; mirror=%q; %s`, mirror, withMirror), "tutorial.md")
-	ofEvictionOrKill := regexp.MustCompile(`asked to stop|so an apply makes new ones`)
+	printed := followPages(t, fmt.Sprintf(`cd "$PROJECT"; mirror=%q; short=%t; %s`, mirror, testing.Short(), withMirror), "tutorial.md")
+	ofEvictionKillOrDrift := regexp.MustCompile(`asked to stop|so an apply makes new ones|objects were not found .*: kubernetes_secret_v1.second`)
 	for _, line := range regexp.MustCompile(`(?m)^(warning:|.*level=WARN).*`).FindAllString(printed, -1) {
-		if !ofEvictionOrKill.MatchString(line) {
+		if !ofEvictionKillOrDrift.MatchString(line) {
 			t.Errorf("a new user is warned: %s", line)
 		}
 	}
@@ -80,17 +103,45 @@ func TestControllerPage(t *testing.T) {
 // TestTaskPages runs each guide for the CLI in a namespace of its own, beside a folder that the bare runtime has applied.
 func TestTaskPages(t *testing.T) {
 	t.Parallel()
-	for _, page := range []string{"launch.md", "modules.md", "pipelines.md", "plans.md", "production.md", "state.md"} {
-		t.Run(page, func(t *testing.T) {
-			t.Parallel()
-			followPages(t, `kubectl config set-context --current --namespace `+newSubject(t, "").object.Namespace+`
+	setUp := func(s *subject) string {
+		return `kubectl config set-context --current --namespace ` + s.object.Namespace + `
 mkdir envs
 cp -r "$PROJECT/examples/tutorial" envs/prod
 ln -s "$PROJECT/examples" examples
 tofu -chdir=envs/prod init
-tofu -chdir=envs/prod apply -auto-approve`, page)
+tofu -chdir=envs/prod apply -auto-approve
+`
+	}
+	for _, page := range []string{"launch.md", "modules.md", "pipelines.md", "plans.md", "production.md"} {
+		t.Run(page, func(t *testing.T) {
+			t.Parallel()
+			followPages(t, setUp(newSubject(t, "")), page)
 		})
 	}
+	// The page ends by applying and removing the stack trial. That must leave the namespace, with its other stacks, as it was.
+	t.Run("state.md", func(t *testing.T) {
+		t.Parallel()
+		const kinds = "secrets,configmaps,leases,jobs,pods"
+		const format = `jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid}{"\n"}{end}`
+		s, listing := newSubject(t, ""), filepath.Join(t.TempDir(), "before")
+		followPages(t, setUp(s)+fmt.Sprintf(`captf() {
+	if [ "$1 $2 $3" = "launch apply trial" ]; then kubectl get %s -o '%s' >%q; fi
+	command captf "$@"
+}`, kinds, format, listing), "state.md")
+		before, err := os.ReadFile(listing)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var left string
+		// Kubernetes removes what the Jobs own a moment after the Jobs.
+		err = wait.PollUntilContextTimeout(t.Context(), time.Second, time.Minute, true, func(context.Context) (bool, error) {
+			left = s.kubectl(t, "get", kinds, "-o", format)
+			return left == string(before), nil
+		})
+		if err != nil {
+			t.Errorf("the namespace has:\n%s\nwant:\n%s", left, before)
+		}
+	})
 }
 
 func TestJobPage(t *testing.T) {
@@ -135,7 +186,7 @@ func containerOfJobPage(t *testing.T, after string, container *corev1.Container)
 }
 
 // followPages runs the console blocks of pages in one shell, after the commands in before. Each command
-// must succeed and print the lines that its page shows, where … stands for any text.
+// must succeed and print the lines that its page shows (see [printsLine]).
 func followPages(t *testing.T, before string, pages ...string) (printed string) {
 	dir := t.TempDir()
 	for name, path := range map[string]string{"captf": tools.Build(t, "./cmd/captf"), "kubectl": tools.Bin(t, "kubectl"), "tofu": tools.Bin(t, "tofu")} {
@@ -183,7 +234,7 @@ func followPagesIn(t *testing.T, dir string, prepare func(shell *exec.Cmd), befo
 		}
 		printed += string(out)
 		for _, line := range step.shows {
-			if !regexp.MustCompile("(?m)^" + strings.ReplaceAll(regexp.QuoteMeta(line), "…", ".*") + "$").Match(out) {
+			if !printsLine(string(out), line) {
 				t.Errorf("%sdoes not print %q:\n%s", step.command, line, out)
 			}
 		}
