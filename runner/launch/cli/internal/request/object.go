@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/internal/stored/requirement"
@@ -101,7 +103,19 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 	for _, note := range notes {
 		o.note(note)
 	}
+	in.Parallelism = cmp.Or(in.Parallelism, o.shellParallelism(in))
 	return in.job()
+}
+
+// shellParallelism returns the limit in the shell's TF_CLI_ARGS, or 0. The Job gets it as a flag, which would lift a
+// lower limit in the Job's own environment. So only 1 is taken then.
+func (o *Object) shellParallelism(in inputs) int {
+	n := passenv.Parallelism(o.desired.Op, os.Getenv)
+	if n > 1 && in.Parallelism == 0 && in.shell.inJob(in.Template, runflag.Parallelism.Env()) {
+		o.note("warning: not taken from your shell, because the Job may have a lower CAPTF_PARALLELISM: -parallelism (use --parallelism)")
+		return 0
+	}
+	return n
 }
 
 // withPolicy returns the inputs of the command line, with the policy that the run gets.

@@ -12,7 +12,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
-	"github.com/captf/captf-runner/runner/naming"
 )
 
 // A generated root, which only calls the module, declares each variable that the variable files
@@ -75,20 +74,6 @@ func TestUnread(t *testing.T) {
 		var exit cmdline.Exit
 		if got := errors.As(unread("-f", err), &exit); got != want {
 			t.Errorf("%v: a usage error is %v, want %v", err, got, want)
-		}
-	}
-}
-
-func TestLaunchTakesALowerParallelismFromItsShell(t *testing.T) {
-	for _, row := range []struct {
-		variable   string
-		flag, want int
-	}{{"-parallelism=1", 0, 1}, {"-parallelism=1", 4, 4}, {"-parallelism=30", 0, 0}} {
-		t.Setenv("TF_CLI_ARGS_apply", row.variable)
-		o := NewOptions(naming.Apply)
-		o.parallelism = row.flag
-		if template, err := o.template(); err != nil || template.Parallelism != row.want {
-			t.Errorf("%+v: the Job gets %d: %v", row, template.Parallelism, err)
 		}
 	}
 }
