@@ -32,6 +32,7 @@ func TestUnderCAPTFACreateThatCannotBeLookedUpAsks(t *testing.T) {
 			s.save(b.Address, "second", "")
 		}},
 		"a harmless repeat":      {goesOn, "", orphans, func(s *stack) { server(s).Address = "google_project_iam_member.a" }},
+		"unseen lifecycle rules": {asks, "", cutOff, func(s *stack) { server(s).Address = "aws_s3_bucket_lifecycle_configuration.a" }},
 		"a repeat that may fail": {goesOn, "", orphans, func(s *stack) { server(s).Address = member }},
 		"its destroy":            {asks, "", cutOff, func(s *stack) { server(s).Address = member; s.op = naming.Destroy }},
 		"its approved apply": {asks, "", cutOff, func(s *stack) {

@@ -28,7 +28,8 @@ var refusedIfRepeated = []string{
 }
 
 // CanBeRepeated reports whether an apply may safely repeat an interrupted create of this type, without knowing whether
-// the first create has left an object.
+// the first create has left an object. That is not so for lifecycle rules: unseen, they may be a colleague's, and the
+// rules that overwrite them may delete data.
 func CanBeRepeated(kind string) bool {
-	return IsHarmlessToRepeat(kind) || slices.Contains(refusedIfRepeated, kind) || IsAttachment(kind)
+	return IsHarmlessToRepeat(kind) && kind != "aws_s3_bucket_lifecycle_configuration" || slices.Contains(refusedIfRepeated, kind) || IsAttachment(kind)
 }
