@@ -5,11 +5,13 @@ package local
 import (
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // bare runs the runtime without the runner, in a copy of the fixture's root module, and returns what it has printed.
@@ -46,6 +48,27 @@ resource "terraform_data" "entry" {
 			}
 		}
 	})
+}
+
+func TestAdviceForABackendBlockCreatesNothingAgain(t *testing.T) {
+	t.Parallel()
+	f := harness.New(t, tools.Default(t, "tofu").Runtime, harness.NewLocal)
+	const resource = "variable \"files\" {}\nresource \"terraform_data\" \"a\" {}\n"
+	f.Write(t, "main.tf", resource+`terraform {
+  backend "local" { path = "`+f.Dir+`/my.tfstate" }
+}`)
+	advice := regexp.MustCompile("`(.*tofu state pull .*)`").FindStringSubmatch(f.Must(t, result.ExitUsage, "apply").Stderr)
+	if advice == nil {
+		t.Fatal("the refusal has no command")
+	}
+	const script = `tofu() { "$RUNTIME" -chdir="$MODULE" "$@"; }; statesrv() { "$STATESRV" "$@"; }; tofu init && tofu apply -auto-approve && `
+	shell := exec.CommandContext(t.Context(), "sh", "-c", script+advice[1])
+	shell.Dir, shell.Env = f.Dir, []string{"RUNTIME=" + f.Runtime.Path, "MODULE=" + f.Config, "STATESRV=" + tools.Build(t, "./cmd/statesrv"), "HOME=" + f.Files}
+	if out, err := shell.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", advice[1], err, out)
+	}
+	f.Write(t, "main.tf", resource)
+	harness.WantChanges(t, f.Must(t, 0, "apply"), result.Changes{})
 }
 
 func TestErrorSaysAsMuchAsTheBareRuntimes(t *testing.T) {

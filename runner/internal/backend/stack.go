@@ -81,7 +81,7 @@ func (s *Stack) contradicts(key, value string) bool {
 
 func (s *Stack) contradiction(what string) error {
 	return failure.Usagef("%s contradicts --stack %s, whose state is the Secret %s/%s in this pod's cluster: "+
-		"to use the state of that setting, give --unlock-stale in place of --stack; otherwise remove the setting",
+		"to use the state of that setting, give --unlock-stale in place of --stack; otherwise remove the setting, but first move that state, or everything is created again",
 		what, s.Name, s.Namespace, naming.StateSecret(naming.Suffix(s.Object), 0))
 }
 

@@ -124,7 +124,12 @@ func (s *Server) CheckForeignState(ctx context.Context, module, selected string)
 			path, workspace, shell.Join("--state", workspace))
 	}
 	return failure.Usagef(doubt+"import it with `%s`, or move it away",
-		path, shell.Join("statesrv", "push", "--data", filepath.Join(s.shortDir(), home.States), s.Name, path))
+		path, s.PushCommand(path))
+}
+
+// PushCommand returns the command that imports a file as this state.
+func (h Home) PushCommand(file string) string {
+	return shell.Join("statesrv", "push", "--data", filepath.Join(h.shortDir(), home.States), h.Name, file)
 }
 
 // shortDir returns Dir as a person would type it.

@@ -65,6 +65,6 @@ func (p *Place) overrideSuffix(ctx context.Context) error {
 			return failure.Usagef("root: %s, which has nothing: bring the state in with captf state push, or remove secret_suffix to start with an empty one", what)
 		}
 	}
-	p.steps.Console.Warn(what + ": remove secret_suffix from the backend block")
+	p.steps.Console.Warn(what + ": if the state is there, remove secret_suffix from the backend block; if it is at the block's suffix, this run creates everything again")
 	return nil
 }
