@@ -4,14 +4,14 @@
 #
 # parts.sh list prints all parts as JSON, for the matrix of a workflow.
 #
-# Wherever parts share out some tests, the last of them takes all that the others do not name. So a new test or package
-# cannot fall between two parts.
+# Wherever parts share out some tests, the last of them takes all that the others do not name. So no test can fall between
+# the parts of make full. make torture runs only tests that have a long form, so add a new one of those below.
 # shellcheck disable=SC2317,SC2329 # the functions are called by the name of the target
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 full_parts=(unit lint cluster libraries launch wrap recovery cloud-1 cloud-2 manager-1 manager-2 e2e)
-torture_parts=(runner cluster cells-1 cells-2 kills colleague cloud-1 cloud-2 rates-1 rates-2 rates-3 rates-4)
+torture_parts=(runner cluster cells-1 cells-2 kills colleague cloud-1 cloud-2 rates-1 rates-2 rates-3 rates-4 rates-5)
 
 # step runs a command whose failure fails the part, but does not end it.
 step() { "$@" || part_status=1; }
@@ -47,7 +47,7 @@ on_cloud() { long -tags matrix,torture "$@" ./e2e/cloud; }
 
 torture() { # PART
 	make tools
-	scripts/tools/conda.sh providers aws clouds services
+	scripts/tools/conda.sh providers aws clouds services terragrunt
 	. scripts/env.sh
 	export CAPTF_TORTURE=1
 	local cells=TestKillMatrix/./kubernetes job=TestTortureRates/job
@@ -69,6 +69,7 @@ torture() { # PART
 	rates-2) on_cloud -run "$job" -skip "$job/adopting" ;;
 	rates-3) on_cloud -run TestTortureRates/quick ;;
 	rates-4) on_cloud -run TestTortureRates -skip "$job|TestTortureRates/quick" ;;
+	rates-5) long -short -tags privileged,torture -parallel 2 -run TestRates ./e2e/wrap ;;
 	esac
 }
 

@@ -30,7 +30,14 @@ jobs:
       - run: git config --system safe.directory "$GITHUB_WORKSPACE"
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
-      - uses: actions/cache@v5
+      # The parts share a cache. The first to save it wins, so only a part that installs nearly all tools may save.
+      - if: matrix.part == 'full PARTS=wrap'
+        uses: actions/cache@v5
+        with:
+          path: ~/.cache/captf-runner/tools
+          key: tools-full-${{ hashFiles('scripts/tools/**') }}
+      - if: matrix.part != 'full PARTS=wrap'
+        uses: actions/cache/restore@v5
         with:
           path: ~/.cache/captf-runner/tools
           key: tools-full-${{ hashFiles('scripts/tools/**') }}
@@ -56,22 +63,6 @@ jobs:
           path: ~/.cache/captf-runner/tools
           key: tools-newest-${{ hashFiles('scripts/tools/**') }}
       - run: make matrix RUNTIMES="terraform tofu"
-
-  rates:
-    runs-on: ubuntu-24.04
-    container: {image: "golang:1.26-bookworm", options: --privileged --init} # the stand-in pods need root
-    timeout-minutes: 300
-    steps:
-      - uses: actions/checkout@v6
-        with: {persist-credentials: false}
-      - run: git config --system safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v3
-        with: {init-shell: none}
-      - uses: actions/cache@v5
-        with:
-          path: ~/.cache/captf-runner/tools
-          key: tools-rates-${{ hashFiles('scripts/tools/**') }}
-      - run: make rates
 
   vulncheck:
     runs-on: ubuntu-24.04
