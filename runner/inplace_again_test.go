@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"errors"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -22,10 +23,14 @@ func (r *scriptRun) letUnlock() {
 	if err := syscall.Mkfifo(r.dir+"/unlock", 0o600); err != nil {
 		r.t.Fatal(err)
 	}
+	// The run is still making requests, so only the server itself may change its objects.
+	r.At(1, "GET unlock", func() { r.lease(lockLease, "", nil) })
 	go func() {
 		pipe, _ := os.OpenFile(r.dir+"/unlock", os.O_WRONLY, 0)
-		r.lease(lockLease, "", nil)
-		pipe.Close()
+		defer pipe.Close()
+		if answer, err := http.Get(r.URL + "/namespaces/ns/unlock"); err == nil {
+			answer.Body.Close()
+		}
 	}()
 }
 
