@@ -91,6 +91,7 @@ func TestPlanThatIsNeverStable(t *testing.T) {
 // A plan is read from text, an apply from JSON. They have to report the same.
 func TestErrorsOfAReadablePlan(t *testing.T) {
 	eachRelease(t, tools.Releases(t), "", func(t *testing.T, f *harness.Fixture) {
+		f.Env = append(f.Env, "KUBERNETES_SERVICE_HOST=127.0.0.1") // outside a pod, a local run shows the values
 		for _, root := range []string{
 			`resource "terraform_data" "a" { input = var.misspelt }`,
 			"locals { a = { b = \"private-value\" } }\noutput \"a\" { value = local.a.b + 1 }",
