@@ -103,7 +103,9 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 	for _, note := range notes {
 		o.note(note)
 	}
-	in.Parallelism = cmp.Or(in.Parallelism, o.shellParallelism(in))
+	if in.Parallelism == 0 {
+		in.Parallelism = o.shellParallelism(in)
+	}
 	return in.job()
 }
 
@@ -111,7 +113,7 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 // lower limit in the Job's own environment. So only 1 is taken then.
 func (o *Object) shellParallelism(in inputs) int {
 	n := passenv.Parallelism(o.desired.Op, os.Getenv)
-	if n > 1 && in.Parallelism == 0 && in.shell.inJob(in.Template, runflag.Parallelism.Env()) {
+	if n > 1 && in.shell.inJob(in.Template, runflag.Parallelism.Env()) {
 		o.note("warning: not taken from your shell, because the Job may have a lower CAPTF_PARALLELISM: -parallelism (use --parallelism)")
 		return 0
 	}
