@@ -54,8 +54,20 @@ func TestEachObjectGoesToItsOwnAddress(t *testing.T) {
 	s.killWhen(t, "all creates are accepted", func(r journal.Run) bool { return len(r.Receipts) == 12 }, "--parallelism", "20")
 	release()
 	o := s.Must(t, result.ExitPerson, "recover", s.nextJob(t)...)
-	if diff := cmp.Diff([]string{"aws_kms_key.tie[0]", "aws_kms_key.tie[1]"}, asked(o)); diff != "" || strings.Count(o.Stdout, "to accept ") != 4 {
-		t.Errorf("want both keys offered for both addresses (-want +got):\n%s\n%s", diff, o)
+	if diff := cmp.Diff([]string{"aws_kms_key.tie[0]", "aws_kms_key.tie[1]"}, asked(o)); diff != "" {
+		t.Fatalf("questions (-want +got):\n%s\n%s", diff, o)
+	}
+	for _, question := range o.Result.Error.Resources {
+		_, offered, _ := strings.Cut(question.Summary, "; it may be ")
+		keys := strings.Split(offered, ", ")
+		if len(keys) != 2 {
+			t.Errorf("want both keys offered for %s\n%s", question.Address, o)
+		}
+		for _, key := range keys { // the addresses share their candidates, and so the commands
+			if strings.Count(o.Stdout, "--import ADDRESS="+key) != 1 {
+				t.Errorf("want one command that accepts %s\n%s", key, o)
+			}
+		}
 	}
 	got := map[string]string{}
 	for _, r := range harness.ParseState(t, s.kube.State(t)).Resources {
