@@ -111,6 +111,15 @@ func TestStopClimbsTheLadder(t *testing.T) {
 	}
 }
 
+// Two timers that are both due are served in a random order, so one round would prove nothing.
+func TestStopWithoutTimeKillsWithoutASecondInterrupt(t *testing.T) {
+	for range 20 {
+		if exit, _ := started(t, shell(`trap '' INT; echo ready; exec sleep 60`), NewStop(0)); exit.Pressed || !exit.Killed {
+			t.Fatalf("exit = %+v, want killed, and not pressed", exit)
+		}
+	}
+}
+
 func TestContextEndsAChildOfARunThatGoesOn(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	p := shell(`trap 'echo interrupted; exit 7' INT; echo ready; sleep 5 & wait`)
