@@ -4,8 +4,8 @@
 #
 # parts.sh list prints all parts as JSON, for the matrix of a workflow.
 #
-# Wherever parts share out some tests, the last of them takes all that the others do not name. So no test can fall between
-# the parts of make full. make torture runs only tests that have a long form, so add a new one of those below.
+# Wherever parts share out some tests, the last of them takes all that the others do not name. So no test of a tier can
+# fall between the parts of make full. make torture runs only tests that have a long form, so add a new one of those below.
 # shellcheck disable=SC2317,SC2329 # the functions are called by the name of the target
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -21,6 +21,9 @@ tagged() {
 	make tools matrix-tools
 	scripts/test.sh integration,matrix,privileged "$@"
 }
+
+# unwritten fails a part that is listed above, but has no commands below. It would otherwise pass.
+unwritten() { echo "parts.sh has no commands for the part $1" >&2; return 1; }
 
 full() { # PART
 	export FULL=1
@@ -38,10 +41,17 @@ full() { # PART
 	launch | wrap | recovery) tagged "./e2e/$1" ;;
 	cloud-[12] | manager-[12]) SLICE=${1#*-}/2 tagged "./e2e/${1%-*}" ;;
 	e2e) EXCEPT=$(echo ./e2e/{smoke,launch,wrap,recovery,cloud,manager}) tagged ./e2e/... ;; # unit has smoke
+	*) unwritten "$1" ;;
 	esac
 }
 
-long() { step go test -p 1 -count=1 -v -timeout 3h "$@"; }
+# named runs go test, and also fails if its pattern matches no test of a package, as it would after a test is renamed.
+named() {
+	go test "$@" | tee "$output" || return
+	! grep -F '[no tests to run]' "$output" >&2
+}
+
+long() { step named -p 1 -count=1 -v -timeout 3h "$@"; }
 racing() { CGO_ENABLED=1 long -race -tags integration,privileged "$@"; }
 on_cloud() { long -tags matrix,torture "$@" ./e2e/cloud; }
 
@@ -58,7 +68,7 @@ torture() { # PART
 		racing -run 'TestModel|TestManyClients' ./runner/lease
 		STATESRV_TEST_REQUESTS=10000 racing -run TwoServers ./e2e/stores
 		;;
-	cluster) FULL=1 scripts/e2e.sh -run 'TestFaults|TestControllersKilled' ;;
+	cluster) FULL=1 scripts/e2e.sh -run 'TestFaults|TestControllersKilled' ;; # env.sh has turned the race detector off
 	cells-1) racing -run "$cells" ./e2e/torture ;;
 	cells-2) racing -skip "$cells" ./e2e/torture ;;
 	kills) long -tags matrix -run TestKills ./e2e/recovery ;;
@@ -70,6 +80,7 @@ torture() { # PART
 	rates-3) on_cloud -run TestTortureRates/quick ;;
 	rates-4) on_cloud -run TestTortureRates -skip "$job|TestTortureRates/quick" ;;
 	rates-5) long -short -tags privileged,torture -parallel 2 -run TestRates ./e2e/wrap ;;
+	*) unwritten "$1" ;;
 	esac
 }
 
@@ -90,8 +101,8 @@ for part; do
 	[[ " ${known[*]} " == *" $part "* ]] || { echo "make $target has no part $part: use ${known[*]}" >&2; exit 2; }
 done
 
-status=0 summary=
-trap 'printf "\n%s" "$summary"' EXIT
+status=0 summary='' output=$(mktemp)
+trap 'rm -f "$output"; printf "\n%s" "$summary"' EXIT
 trap 'exit 130' INT TERM
 for part; do
 	printf '\n== make %s PARTS=%s\n' "$target" "$part"

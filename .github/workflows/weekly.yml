@@ -23,7 +23,7 @@ jobs:
         part: ${{ fromJSON(needs.parts.outputs.list) }}
     runs-on: ubuntu-24.04
     container: {image: "golang:1.26-bookworm", options: --privileged --cgroupns=host --init} # as for e2e in test.yml
-    timeout-minutes: 120
+    timeout-minutes: 240 # longer than the timeouts of go test, which show where a test hangs
     steps:
       - uses: actions/checkout@v6
         with: {persist-credentials: false, fetch-depth: 0}
