@@ -82,7 +82,7 @@ const withMirror = `captf() {
 // TestTutorial runs the commands of docs/tutorial.md. They cordon the cluster's only node, so it does not run in parallel.
 func TestTutorial(t *testing.T) {
 	t.Cleanup(func() { tryKubectl(t, "uncordon", "node0") })
-	t.Cleanup(func() { tryKubectl(t, "delete", "namespace", "captf", "--wait=false", "--ignore-not-found") })
+	deleteAtEnd(t, "captf")
 	url, ca := serveToPods(t, realProviders(t, "kubernetes", "time"))
 	mirror := filetest.Tree(t, map[string]string{"ca": ca, "cli.tfrc": mirrortest.Config(url), "patch.yaml": spotPatch})
 	printed := followPages(t, fmt.Sprintf(`cd "$PROJECT"; mirror=%q; short=%t; %s`, mirror, testing.Short(), withMirror), "tutorial.md")
@@ -96,7 +96,7 @@ func TestTutorial(t *testing.T) {
 
 // TestControllerPage uses the tutorial's namespace, so it runs after that test, and not in parallel.
 func TestControllerPage(t *testing.T) {
-	t.Cleanup(func() { tryKubectl(t, "delete", "namespace", "captf", "--wait=false", "--ignore-not-found") })
+	deleteAtEnd(t, "captf")
 	followPages(t, `cd "$PROJECT"; kubectl delete namespace captf --ignore-not-found`, "controller.md")
 }
 
@@ -146,7 +146,7 @@ tofu -chdir=envs/prod apply -auto-approve
 
 func TestJobPage(t *testing.T) {
 	t.Parallel()
-	t.Cleanup(func() { tryKubectl(t, "delete", "namespace", "demo", "--wait=false", "--ignore-not-found") })
+	deleteAtEnd(t, "demo")
 	followPages(t, `cd "$PROJECT"`, "job.md")
 }
 

@@ -55,18 +55,24 @@ func newSubject(t *testing.T, runtime string) *subject {
 	if _, err := s.client.CoreV1().Namespaces().Create(t.Context(), namespace, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if t.Failed() { // a wait that has timed out does not say that a pod lacks its image, for example
-			status, _ := tryKubectl(t, "-n", name, "get", "pods")
-			warnings, _ := tryKubectl(t, "-n", name, "get", "events", "--field-selector=type=Warning")
-			t.Logf("the pods and the warnings in %s:\n%s%s", name, status, warnings)
-		}
-		tryKubectl(t, "delete", "namespace", name, "--wait=false")
-	})
+	deleteAtEnd(t, name)
 	kubectl(t, "-n", name, "apply", "-f", deploy(t, "rbac.yaml"))
 	s.volume(t)
 	s.pods = watchPods(t, s.client.CoreV1().Pods(name))
 	return s
+}
+
+// deleteAtEnd deletes a namespace after the test. If the test has failed, it first logs the pods and the warnings, because
+// a wait that has timed out does not say that a pod lacks its image, for example.
+func deleteAtEnd(t *testing.T, namespace string) {
+	t.Cleanup(func() {
+		if t.Failed() {
+			status, _ := tryKubectl(t, "-n", namespace, "get", "pods")
+			warnings, _ := tryKubectl(t, "-n", namespace, "get", "events", "--field-selector=type=Warning")
+			t.Logf("the pods and the warnings in %s:\n%s%s", namespace, status, warnings)
+		}
+		tryKubectl(t, "delete", "namespace", namespace, "--wait=false", "--ignore-not-found")
+	})
 }
 
 // volume makes the folder available through a claim, because a restricted pod cannot mount a path
