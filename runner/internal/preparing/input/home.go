@@ -12,6 +12,7 @@ import (
 	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/internal/preparing/reach"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // The runtime gets the working directory as its HOME, because it can write there. The checks in this file find files in
@@ -41,7 +42,8 @@ func (r *Root) WarnOfHome(initErr error) {
 			r.warnIfMissed("~/"+folder, "so it may work in another account")
 		}
 	}
-	if f, failed := errors.AsType[*failure.Error](initErr); failed && f.Step == "init" {
+	// An init that a signal has stopped says nothing about a login. One that hung until the deadline may.
+	if f, failed := errors.AsType[*failure.Error](initErr); failed && f.Step == "init" && (f.Kind != result.KindInterrupted || f.Reason == result.ReasonDeadline) {
 		for _, name := range []string{".gitconfig", ".netrc", ".pgpass"} {
 			r.warnIfMissed("~/"+name, "which init may need")
 		}

@@ -1,6 +1,9 @@
 package input
 
 import (
+	"errors"
+	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,6 +11,9 @@ import (
 
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/internal/preparing/reach"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -48,5 +54,33 @@ func TestOnlyAWholePathOfTheRealHomeIsMissed(t *testing.T) {
 	}
 	if got := strings.Join(r.MissedPaths(), " "); got != "~/certs" {
 		t.Errorf("the missed paths are %q", got)
+	}
+}
+
+func TestOnlyAnInitThatHasFailedOrHungWarnsOfItsLogins(t *testing.T) {
+	r, err := readInPlace(t, map[string]string{"main.tf": ""}, "HOME="+filetest.Tree(t, map[string]string{".netrc": ""}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.runtime = &runtime.Runtime{}
+	stoppedBy := func(cause error) error {
+		stop := runtime.NewStop(0)
+		stop.Request(cause)
+		return failure.Interrupted(stop, "init", "stopped")
+	}
+	for name, c := range map[string]struct {
+		initErr error
+		warns   bool
+	}{
+		"failed":   {failure.New(result.ReasonConfig, "init", errors.New("exit 1")), true},
+		"deadline": {stoppedBy(failure.ErrDeadline), true},
+		"evicted":  {stoppedBy(errors.New("signal received: terminated")), false},
+	} {
+		var log strings.Builder
+		r.console = console.New(io.Discard, false, slog.NewTextHandler(&log, nil))
+		r.WarnOfHome(c.initErr)
+		if strings.Contains(log.String(), "~/.netrc") != c.warns {
+			t.Errorf("%s: the log is %q, want a warning: %t", name, log.String(), c.warns)
+		}
 	}
 }
