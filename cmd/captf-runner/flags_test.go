@@ -11,6 +11,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/runner"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 func TestEveryFlagHasARole(t *testing.T) {
@@ -43,11 +44,13 @@ func TestGivenFlagsOverrideImpliedDefaults(t *testing.T) {
 	}
 }
 
-func TestOnlyAnExplicitContinueIsOne(t *testing.T) {
-	for args, want := range map[string]bool{"": false, "--on-unknown=continue": true, "--on-unknown=continue --on-unknown=stop": false} {
+func TestOnUnknownHasThreeChoices(t *testing.T) {
+	for args, want := range map[string]naming.OnUnknown{
+		"": naming.OnUnknownAsk, "--on-unknown=continue": naming.OnUnknownContinue, "--on-unknown=continue --on-unknown=stop": naming.OnUnknownStop,
+	} {
 		var o runner.Options
-		if err := parseFlags(newFlags(&o), strings.Fields(args), nil); err != nil || o.ContinueOnUnknown != want {
-			t.Errorf("%q: %t, %v", args, o.ContinueOnUnknown, err)
+		if err := parseFlags(newFlags(&o), strings.Fields(args), nil); err != nil || o.OnUnknown != want {
+			t.Errorf("%q: %q, %v", args, o.OnUnknown, err)
 		}
 	}
 }

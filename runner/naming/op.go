@@ -34,16 +34,21 @@ func ParseOp(s string) (Op, error) {
 	return "", fmt.Errorf("operation %q is unknown: use one of %v, recover, exec or fetch", s, Ops())
 }
 
-// The values of --on-unknown.
+// OnUnknown is the value of --on-unknown. It says what a run does if an interrupted create may have left an object that
+// cannot be looked up.
+type OnUnknown string
+
+// The choices of --on-unknown.
 const (
-	OnUnknownContinue = "continue"
-	OnUnknownStop     = "stop"
+	OnUnknownAsk      OnUnknown = ""         // the default: ask a person, unless a repeat can make no second object
+	OnUnknownStop     OnUnknown = "stop"     // always ask
+	OnUnknownContinue OnUnknown = "continue" // warn and go on, which can make a token or a key twice
 )
 
-// ParseOnUnknown reports whether a value of --on-unknown asks to stop.
-func ParseOnUnknown(value string) (stop bool, err error) {
-	if value != OnUnknownContinue && value != OnUnknownStop {
-		return false, fmt.Errorf("use %s or %s", OnUnknownContinue, OnUnknownStop)
+// Set takes the text of the flag --on-unknown. The default has no spelling.
+func (c *OnUnknown) Set(text string) error {
+	if *c = OnUnknown(text); *c != OnUnknownContinue && *c != OnUnknownStop {
+		return fmt.Errorf("use %s or %s", OnUnknownContinue, OnUnknownStop)
 	}
-	return value == OnUnknownStop, nil
+	return nil
 }

@@ -14,7 +14,10 @@ import (
 
 func TestWaitThatWasGivenUpStaysOnRecordAndBlocksNothing(t *testing.T) {
 	for name, end := range map[string]func(*stack){
-		"timed out": func(*stack) { time.Sleep(time.Hour) },
+		"timed out, and told to continue": func(s *stack) {
+			s.last.Waits.KeepAsking = false
+			time.Sleep(time.Hour)
+		},
 		"cancelled": func(s *stack) {
 			s.editRecord(func(r *approval.Ledger) { r.CancelWaits() })
 			s.Steps.Stop.Request(errors.New("terminated"))
@@ -58,6 +61,7 @@ func TestWhatEndsADoubtThatNoStatusSettles(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStack(t, "aws", dependent)
+			s.onUnknown = naming.OnUnknownContinue
 			s.cutOff(function)
 			s.wantStop(function, "publish")
 			s.fail(function)
@@ -110,6 +114,7 @@ func TestReadyStatusSettlesNoUnsentSecret(t *testing.T) {
 func TestTimeoutOfOneUpdateUsesUpNoStopOfAnother(t *testing.T) {
 	inBubble(t, "unapproved", func(t *testing.T) {
 		s := newStack(t, "aws", dependent)
+		s.onUnknown = naming.OnUnknownContinue
 		s.kill(append(replay.Update(database, "apply_start"), replay.Update(machine, "apply_start")...)...)
 		s.set(database, "status", "modifying")
 		s.set(machine, "instance_state", "stopping")

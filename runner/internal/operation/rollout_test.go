@@ -13,6 +13,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -78,6 +79,7 @@ func TestUnreadableRolloutNeedsANewPlan(t *testing.T) {
 func TestStuckRolloutStaysOnRecordUntilItIsReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStack(t, "kubernetes", deployment, dependent)
+		s.onUnknown = naming.OnUnknownContinue
 		s.cutOffRollout(rollingOut)
 		s.apply(result.ExitFailed, "its timeout has passed")
 		s.wantApplied()
@@ -87,4 +89,33 @@ func TestStuckRolloutStaysOnRecordUntilItIsReady(t *testing.T) {
 		s.applyCalmly()
 		s.wantOnRecord()
 	})
+}
+
+func TestRetryAsksAboutARolloutThatItCannotSee(t *testing.T) {
+	for name, tt := range map[string]struct {
+		code    int
+		arrange func(*stack)
+	}{
+		"a retry":          {result.ExitPerson, func(*stack) {}},
+		"told to continue": {0, func(s *stack) { s.onUnknown = naming.OnUnknownContinue }},
+		"another root":     {0, (*stack).changeRoot},
+		"it does not wait": {0, func(s *stack) { s.Edits[deployment]["wait_for_rollout"] = "false" }},
+		"under CAPTF":      {0, func(s *stack) { s.alsoAdjust(func(o *Operation) { o.Waits.OffersNextPlan = true }) }},
+		"another root is no answer": {result.ExitPerson, func(s *stack) {
+			s.apply(result.ExitPerson)
+			s.changeRoot()
+		}},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			s := newStack(t, "kubernetes", deployment, dependent)
+			s.cutOffRollout("forbidden")
+			tt.arrange(s)
+			if s.apply(tt.code); tt.code != 0 {
+				s.apply(tt.code, "cannot be read", "--dismiss "+deployment)
+				s.dismiss(deployment)
+				s.applyCalmly()
+			}
+			s.wantApplied(dependent)
+		})
+	}
 }

@@ -27,10 +27,24 @@ func TestNoSecretIsLostUnnoticed(t *testing.T) {
 		"shown to be unused":             {goesOn, "a=1", "", func(s *stack) { mentioned(s) }},
 		"a failed plan may hide its use": {asks, "", "its secret", func(s *stack) { mentioned(s); s.started("aws_vm.b", "2").broken = true }},
 		"no plan shows its create":       {asks, "", "has failed", func(s *stack) { b := s.key(true); s.atPlan(2, func() { b.needs = "aws_vm.skipped" }) }},
-		"its source is made again": {goesOn, "a=1", "WARN.*aws_vm.a keeps its old password", func(s *stack) {
-			s.created("random_password.p", "none").hasSecret = true
-			s.created("aws_vm.a", "1", "password", "old").needs = "random_password.p"
-		}},
+	}.check(t)
+}
+
+func TestObjectThatWouldKeepALostPasswordNeedsAnAnswer(t *testing.T) {
+	const question, warning = "(?s)would keep its old \\w+.*--import .?aws_vm.a=1", "WARN.*aws_vm.a keeps its old password"
+	holder := func(s *stack) *block {
+		s.created("random_password.p", "none").hasSecret = true
+		b := s.created("aws_vm.a", "1", "password", "old")
+		b.needs = "random_password.p"
+		return b
+	}
+	scenarios{
+		"an apply":                 {asks, "", question, func(s *stack) { holder(s) }},
+		"the operation recover":    {asks, "", question, func(s *stack) { holder(s); s.op = naming.Recover }},
+		"a person has accepted it": {goesOn, "a=1", warning, func(s *stack) { holder(s).ImportID = "1" }},
+		"told to continue":         {goesOn, "a=1", warning, func(s *stack) { holder(s); s.onUnknown = naming.OnUnknownContinue }},
+		"a destroy":                {goesOn, "a=1", "", func(s *stack) { holder(s); s.op = naming.Destroy }},
+		"it is replaced anyway":    {goesOn, "a=1 tainted", "", func(s *stack) { holder(s).Provisioning = true }},
 	}.check(t)
 }
 
