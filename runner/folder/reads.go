@@ -5,17 +5,14 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/files/ignore"
 	"github.com/captf/captf-runner/internal/files/subpath"
 	"github.com/captf/captf-runner/internal/state/barestate"
-	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/internal/text/shell"
-	"github.com/captf/captf-runner/runner/folder/internal/usage"
+	"github.com/captf/captf-runner/runner/internal/preparing/usage"
 )
 
 // addReads adds the files that the configuration reads. It returns an error if the Job would miss one
@@ -98,7 +95,7 @@ func (t *tree) addListed(read usage.Read) error {
 	if dir == "" {
 		return err
 	}
-	patterns, excludes, before := alternatives(read.Glob), alternatives(read.Excludes...), len(t.above)
+	patterns, excludes, before := usage.Alternatives(read.Glob), usage.Alternatives(read.Excludes...), len(t.above)
 	around := dir != t.root && subpath.Contains(dir, t.root)
 	depth := strings.Count(read.Glob, "/")
 	err = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
@@ -108,14 +105,14 @@ func (t *tree) addListed(read usage.Read) error {
 		name := within(dir, path)
 		// a configuration cannot depend on tools' folders or on states
 		skipped := slices.Contains(toolFolders, entry.Name()) || strings.Contains(entry.Name(), barestate.File) ||
-			matches(excludes, name)
+			usage.Matches(excludes, name)
 		last := strings.Count(name, "/") >= depth && !strings.Contains(read.Glob, "**")
 		info, unreadable := os.Stat(path)
 		switch {
 		case entry.IsDir() && (skipped || last):
 			return fs.SkipDir
 		case entry.IsDir() || skipped || unreadable != nil || !info.IsDir() && !info.Mode().IsRegular():
-		case !matches(patterns, name) && (!info.IsDir() || last):
+		case !usage.Matches(patterns, name) && (!info.IsDir() || last):
 		case around && !t.tracked[path] && !subpath.Contains(t.root, path):
 			t.untracked = append(t.untracked, listed{read.Where, path})
 		default:
@@ -127,25 +124,4 @@ func (t *tree) addListed(read usage.Read) error {
 		t.above = append(t.above[:before], dir)
 	}
 	return err
-}
-
-var innermostChoice = lazyregexp.New(`\{([^{}]*)\}`)
-
-// alternatives expands each {a,b} in the patterns, and returns the resulting patterns.
-func alternatives(patterns ...string) (all []string) {
-	for _, pattern := range patterns {
-		at := innermostChoice().FindStringSubmatchIndex(pattern)
-		if at == nil {
-			all = append(all, strings.ReplaceAll(path.Clean(pattern), "[!", "[^"))
-			continue
-		}
-		for choice := range strings.SplitSeq(pattern[at[2]:at[3]], ",") {
-			all = append(all, alternatives(pattern[:at[0]]+choice+pattern[at[1]:])...)
-		}
-	}
-	return all
-}
-
-func matches(patterns []string, name string) bool {
-	return slices.ContainsFunc(patterns, func(pattern string) bool { return ignore.Glob(pattern, name) })
 }
