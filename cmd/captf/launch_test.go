@@ -29,16 +29,16 @@ func TestLaunch(t *testing.T) {
 	kubelet := jobtest.Kubelet{Client: server.Clientset(), Object: naming.Object{Kind: naming.Cluster, Namespace: namespace, Name: "prod", Cluster: "prod"}}
 	launched := func(op string, more ...string) string {
 		t.Helper()
-		e := p.run(t, append([]string{"launch", op, "terraformcluster/prod", "--image", "module", "-f", dir, "--detach"}, more...)...)
+		e := p.run(t, append([]string{"launch", op, "terraformcluster/prod", "--image", "module", "-f", dir, "--detach", "--auto-approve"}, more...)...)
 		e.want(t, 0, "is created")
 		return strings.TrimSpace(e.out)
 	}
 
-	p.run(t, "launch", "apply", "tc/prod").want(t, 2, "captf launch apply: --image is missing", "usage: captf launch apply STACK")
+	p.run(t, "launch", "apply", "tc/prod", "--auto-approve").want(t, 2, "captf launch apply: --image is missing", "usage: captf launch apply STACK")
 	p.run(t, "launch", "apply", "--nonsense").want(t, 2, "nonsense")
 	p.run(t, "launch", "attach", "nothing").want(t, 1, "neither a job nor a stack")
 	stranger := program{kubeconfig: server.Kubeconfig(t, namespace, nil)}
-	stranger.run(t, "launch", "apply", "tc/prod", "--image", "module", "-f", dir).want(t, 1, "forbidden", "the command needs the permissions listed in docs/reference/stored.md")
+	stranger.run(t, "launch", "apply", "tc/prod", "--image", "module", "-f", dir, "--auto-approve").want(t, 1, "forbidden", "the command needs the permissions listed in docs/reference/stored.md")
 	p.run(t, "launch", "apply", "tc/prod", "--image", "module", "-f", dir, "--dry-run").want(t, 0, "kind: Job")
 	job := launched("apply")
 	end := jobtest.Succeeded

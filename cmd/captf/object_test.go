@@ -65,7 +65,7 @@ func TestNameAloneStartsAState(t *testing.T) {
 	c := stored(t, *statetest.New(t, kubetest.Shared(t)), naming.Cluster, "prod")
 	p := launcher(t, c)
 	p.run(t, "doctor", "prdo").want(t, 1, `nothing for a stack named "prdo"`)
-	p.run(t, "launch", "destroy", "prdo").want(t, 0, "nothing was destroyed", "did you mean prod?")
+	p.run(t, "launch", "destroy", "prdo", "--auto-approve").want(t, 0, "nothing was destroyed", "did you mean prod?")
 	p.run(t, "launch", "plan", "prdo", "--image", "module", "--dry-run").want(t, 0, "prdo has no state yet", "did you mean prod?", "captf-c-prdo-plan")
 
 	file := filepath.Join(t.TempDir(), "terraform.tfstate")
@@ -98,7 +98,7 @@ func TestLaunchDoesNotGuess(t *testing.T) {
 	} {
 		p.run(t, "doctor", test.arg).want(t, test.doctor, test.says)
 		for _, op := range []string{"apply", "destroy"} {
-			p.run(t, "launch", op, test.arg, "--image", "module", "--detach").want(t, test.launch, test.says)
+			p.run(t, "launch", op, test.arg, "--image", "module", "--detach", "--auto-approve").want(t, test.launch, test.says)
 		}
 	}
 	jobs, err := server.Clientset().BatchV1().Jobs(c.Object.Namespace).List(t.Context(), metav1.ListOptions{})

@@ -58,7 +58,7 @@ func TestWhoDidWhat(t *testing.T) {
 	check(t, os.WriteFile(filepath.Join(dir, "main.tf"), nil, 0o600))
 	start := func(p program, op string, flags ...string) string {
 		t.Helper()
-		e := p.run(t, append([]string{"launch", op, "prod", "--image", "m", "-f", dir, "--detach"}, flags...)...)
+		e := p.run(t, append(detached(op, "-f", dir), flags...)...)
 		e.want(t, 0)
 		return strings.TrimSpace(e.out)
 	}
@@ -243,7 +243,7 @@ func TestStatusAgreesWithTheLauncher(t *testing.T) {
 	p := program{kubeconfig: server.Kubeconfig(t, namespace, kubetest.ManifestRules(t, "launch.yaml")["captf-launch"])}
 	unwatched := func(op string, code int32, fields string) string {
 		t.Helper()
-		e := p.run(t, "launch", op, "prod", "--image", "m", "--root", "/root", "--detach")
+		e := p.run(t, detached(op, "--root", "/root")...)
 		e.want(t, 0)
 		end := jobtest.End{Message: `{"version":1,` + fields + `}`, Serial: 1, Code: code}
 		if code != 0 {
@@ -279,7 +279,7 @@ func TestStatusOfStoppingRefusedAndRecoveringRuns(t *testing.T) {
 	kubelet := jobtest.Kubelet{Client: client, Resources: 1, Object: naming.Object{Kind: naming.Cluster, Namespace: namespace, Name: "prod", Cluster: "prod"}}
 	p := program{kubeconfig: server.Kubeconfig(t, namespace, kubetest.ManifestRules(t, "launch.yaml")["captf-launch"])}
 	apply := func() string {
-		return strings.TrimSpace(p.run(t, "launch", "apply", "prod", "--image", "m", "--root", "/root", "--detach").out)
+		return strings.TrimSpace(p.run(t, detached("apply", "--root", "/root")...).out)
 	}
 	check(t, kubelet.Run(t.Context(), apply(), jobtest.End{Serial: 1, Code: 4, Condition: batchv1.JobReasonPodFailurePolicy,
 		Message: `{"version":1,"plan":{"hash":"p3:1"},"recovery":{"imported":2,"found":1},"error":{"kind":"plan-changed"}}`}))
@@ -303,4 +303,12 @@ func TestStatusOfStoppingRefusedAndRecoveringRuns(t *testing.T) {
 	check(t, client.CoreV1().Pods(namespace).Delete(t.Context(), pod.Name, metav1.DeleteOptions{}))
 	p.run(t, "status").want(t, 0, "Stopping")
 	p.run(t, "doctor", "prod").want(t, 0, "note job     "+job.Name+" is stopping")
+}
+
+// detached returns the arguments with which a script starts an operation on the stack prod.
+func detached(op string, flags ...string) []string {
+	if op == "apply" || op == "destroy" {
+		flags = append(flags, "--auto-approve")
+	}
+	return append([]string{"launch", op, "prod", "--image", "m", "--detach"}, flags...)
 }

@@ -30,7 +30,7 @@ func readEarly(t *testing.T, c *statetest.Cluster, runtime tools.Runtime) {
 
 func launchApply(t *testing.T, c *statetest.Cluster, flags ...string) ended {
 	t.Helper()
-	return admin(t).run(t, append([]string{"launch", "apply", "tm/worker-0", "-n", c.Object.Namespace, "--image", "module"}, flags...)...)
+	return admin(t).run(t, append([]string{"launch", "apply", "tm/worker-0", "-n", c.Object.Namespace, "--image", "module", "--auto-approve"}, flags...)...)
 }
 
 func TestStateOfAnEarlyReaderIsAdopted(t *testing.T) {

@@ -67,7 +67,7 @@ func printsLine(out, shown string) bool {
 // withMirror lets the tutorial's stack spot take its providers from a mirror, because these pods have no internet.
 // With -short it saves the time of that stack's destroy, since the tutorial destroys another stack too.
 const withMirror = `captf() {
-	if [ "$short $*" = "true launch destroy spot" ]; then
+	if [ "$short $1 $2 $3" = "true launch destroy spot" ]; then
 		return
 	fi
 	if [ "$1 $2 $3" = "launch plan spot" ]; then

@@ -25,6 +25,9 @@ type person struct {
 // detach creates a Job, and returns its name.
 func (p person) detach(args string) string {
 	p.t.Helper()
+	if strings.HasPrefix(args, "apply ") || strings.HasPrefix(args, "destroy ") {
+		args += " --auto-approve"
+	}
 	return strings.TrimSpace(p.run(0, "captf launch "+args+" -n launched --detach"))
 }
 

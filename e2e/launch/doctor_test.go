@@ -161,8 +161,8 @@ func TestLaunchsAdviceCanBePasted(t *testing.T) {
 		said := p.wantSaid("captf launch apply prod --image stock --note \"ann's fix\" --on-unknown stop --checkpoint=false --guard-deletes "+
 			"--target terraform_data.script --var n=2 --auto-approve -f "+s.dir, 3, "--on-unknown stop", "--checkpoint=false")
 		_, next, _ := strings.Cut(said, "-> ")
-		if strings.Contains(said, "hidden-1") || strings.Contains(next, "n=2") || strings.Contains(next, "--auto-approve") {
-			s.Errorf("the advice has a value, or does not ask: %s", next)
+		if strings.Contains(said, "hidden-1") || strings.Contains(next, "n=2") {
+			s.Errorf("the advice has a value: %s", next)
 		}
 		p.shell = append(p.shell[:len(p.shell)-1], "TF_VAR_n=2")
 		if _, code := p.paste(next); code == 0 || len(s.ran) != 1 {
@@ -219,9 +219,9 @@ resource "terraform_data" "script" {
 			eachRuntime(t, root, func(s *site) {
 				p := s.newPerson()
 				s.launch(0, "apply --image stock -f DIR")
-				destroy := "captf launch destroy prod"
+				destroy := "captf launch destroy prod --auto-approve"
 				if name == "approved" {
-					destroy += " --approve " + s.launch(0, "plan --destroy")
+					destroy = "captf launch destroy prod --approve " + s.launch(0, "plan --destroy")
 				}
 				advised := pick(p.wantSaid(destroy, 1, "-f ROOT"), "corrected")[0]
 				p.wantSaid("captf doctor prod", 1, advised)
@@ -249,7 +249,7 @@ func TestFirstLaunchWarnsOfNothing(t *testing.T) {
 	eachRuntime(t, "", func(s *site) {
 		p := s.newPerson()
 		p.cwd = tools.Root(s)
-		said := p.wantSaid("captf launch apply prod --image localhost/captf-opentofu:dev -f examples/tutorial", 0, "1 added")
+		said := p.wantSaid("captf launch apply prod --image localhost/captf-opentofu:dev -f examples/tutorial --auto-approve", 0, "1 added")
 		if strings.Contains(said, "warning:") || strings.Contains(s.log, "level=WARN") {
 			s.Errorf("a new user is warned:\n%s%s", said, s.log)
 		}

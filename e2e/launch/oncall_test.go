@@ -97,7 +97,7 @@ func (sh *shift) commit(root string) {
 // run launches an operation on the root, and returns the hash that it has printed.
 func (sh *shift) run(code int, op string, flags ...string) (hash string) {
 	sh.Helper()
-	said := sh.wantSaid("captf launch "+op+" prod --image stock -f envs/shop "+strings.Join(flags, " "), code)
+	said := sh.wantSaid("captf launch "+inScript(op+" prod --image stock -f envs/shop "+strings.Join(flags, " ")), code)
 	if code != 0 {
 		sh.saidLast = said
 	}

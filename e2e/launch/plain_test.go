@@ -71,7 +71,7 @@ func TestDestroyThatFindsNoObjectNamesTheBackup(t *testing.T) {
 	for name, run := range map[string]func(sh *shift, op string) (summary string){
 		"a plain Job": func(sh *shift, op string) string { return sh.plainJob(0, op) },
 		"a launch": func(sh *shift, op string) string {
-			return sh.wantSaid("captf launch "+op+" prod --image stock -f envs/shop", 0)
+			return sh.wantSaid("captf launch "+op+" prod --image stock -f envs/shop --auto-approve", 0)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -33,7 +33,7 @@ func TestLaunchAsksOnce(t *testing.T) {
 		if strings.Contains(answered, "asks about") || strings.Contains(answered, "maybe") {
 			sh.Errorf("the list still has the question:\n%s", answered)
 		}
-		sh.wantSaid("captf launch apply prod --image stock -f envs/shop", 0,
+		sh.wantSaid("captf launch apply prod --image stock -f envs/shop --auto-approve", 0,
 			"the state now has 1 resource that an earlier run had created but not saved")
 	})
 }

@@ -15,7 +15,7 @@ func TestHintAfterAFirstRolloutHasTimedOut(t *testing.T) {
 		sh.commit(root + strings.Replace(deployment("bad", true), `update = "20s"`, `create = "3s"`, 1))
 		sh.run(1, "apply")
 		sh.commit(root + deployment("fixed", false))
-		if said, code := sh.paste("captf launch apply prod --image stock -f envs/shop"); code != 0 { // an older runtime has no identities
+		if said, code := sh.paste("captf launch apply prod --image stock -f envs/shop --auto-approve"); code != 0 { // an older runtime has no identities
 			sh.Log(said)
 			if !strings.Contains(said, "one apply with --refresh=false") {
 				sh.Fatalf("the launch names no way out:\n%s", sh.log)

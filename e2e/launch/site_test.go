@@ -108,6 +108,15 @@ func (s *site) write(name, text string) {
 	s.check(os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o600))
 }
 
+// inScript adds --auto-approve to the words after "captf launch", if they are an apply or a destroy without an approval.
+func inScript(command string) string {
+	op, _, _ := strings.Cut(command, " ")
+	if (op == "apply" || op == "destroy") && !strings.Contains(command, "--approve") {
+		return command + " --auto-approve"
+	}
+	return command
+}
+
 // launch runs a command, in which DIR stands for the folder, with the pods of its Jobs. It returns what
 // the command prints for scripts.
 func (s *site) launch(code int, command string, says ...string) string {
@@ -118,6 +127,9 @@ func (s *site) launch(code int, command string, says ...string) string {
 		In: s.keyboard, Terminal: s.keyboard != nil, Out: &out, Err: s.screen, Poll: poll,
 		Connect: func() (kubernetes.Interface, string, error) { return s.client, s.object.Namespace, nil },
 	})
+	if s.keyboard == nil {
+		command = inScript(command)
+	}
 	words := strings.Fields(strings.ReplaceAll(command, "DIR", s.dir))
 	c.SetArgs(slices.Insert(words, 1, "tc/"+s.object.Name))
 	c.SilenceErrors, c.SilenceUsage = true, true

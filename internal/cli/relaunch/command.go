@@ -58,9 +58,9 @@ func (c Command) Without(names ...string) Command {
 	return c
 }
 
-// Attended returns the command without --auto-approve, --detach and --dry-run, so that the person who runs it sees the
-// plan and is asked.
-func (c Command) Attended() Command { return c.Without("auto-approve", "detach", "dry-run") }
+// Attended returns the command without --detach and --dry-run, so that whoever runs it sees how it ends. It keeps
+// --auto-approve, without which the command would be refused in a script.
+func (c Command) Attended() Command { return c.Without("detach", "dry-run") }
 
 func (c Command) with(f Flag) Command {
 	c = c.Without(f.Name)

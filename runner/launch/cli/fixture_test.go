@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -73,8 +74,18 @@ func (t *terminal) write(name, text string) string {
 	return path
 }
 
-// run runs a command line and returns its exit code.
+// run runs a command line and returns its exit code. Without a terminal it gives an apply or a destroy the
+// --auto-approve that a script would have.
 func (t *terminal) run(args ...string) int {
+	t.Helper()
+	changes := len(args) > 0 && (args[0] == "apply" || args[0] == "destroy")
+	if changes && !t.env.Terminal && !slices.Contains(args, "--approve") {
+		args = slices.Insert(slices.Clone(args), 1, "--auto-approve")
+	}
+	return t.runAsTyped(args...)
+}
+
+func (t *terminal) runAsTyped(args ...string) int {
 	t.Helper()
 	t.env.Err = t.err
 	if t.env.Out = t.out; t.full {

@@ -35,11 +35,11 @@ func TestAdviceHasNoSecret(t *testing.T) {
 	check(err)
 
 	own := withShellVariables(o.commandLine(), in.shell.taken).Line("captf", "s")
-	if want := `captf launch apply s -f . --var env="${TF_VAR_env?}" --var pin="${TF_VAR_pin?}" --var zone="${TF_VAR_zone?}"`; own != want {
+	if want := `captf launch apply s --auto-approve -f . --var env="${TF_VAR_env?}" --var pin="${TF_VAR_pin?}" --var zone="${TF_VAR_zone?}"`; own != want {
 		t.Errorf("the launch advises %s, want %s", own, want)
 	}
 	recorded := withShellVariables(o.recordedCommand(), in.shell.taken).Line("captf", "s")
-	if want := `captf launch apply s -f prod --var env="${TF_VAR_env?}" --var pin="${TF_VAR_pin?}" --var zone="${TF_VAR_zone?}"`; recorded != want {
+	if want := `captf launch apply s --auto-approve -f prod --var env="${TF_VAR_env?}" --var pin="${TF_VAR_pin?}" --var zone="${TF_VAR_zone?}"`; recorded != want {
 		t.Errorf("the Job records %s, want %s", recorded, want)
 	}
 }
@@ -61,7 +61,7 @@ func TestAnnotationGivesOnlyTheFlagsOfItsOperation(t *testing.T) {
 		`{"name":"var","value":"db_pw=hunter2024"}`:                                       `--var db_pw="${TF_VAR_db_pw?}"`,
 		`{"name":"spot","value":"--server=x"}`:                                            "--spot=--server=x",
 		`{"name":"image","value":"true","switch":true}`:                                   "--image true",
-		`{"name":"auto-approve","value":"true","switch":true},{"name":"cpu","value":"1"}`: "--cpu 1",
+		`{"name":"auto-approve","value":"true","switch":true},{"name":"cpu","value":"1"}`: "--auto-approve --cpu 1",
 	} {
 		got := relaunch.Decode(`{"op":"apply","exec":["x"],"flags":[`+flags+`]}`, FlagsOf).Line("captf", "s")
 		if got != "captf launch apply s "+want {

@@ -37,7 +37,7 @@ func TestParallelismOfTheShellLiftsNoLimit(t *testing.T) {
 		t.Setenv("TF_CLI_ARGS_apply", fmt.Sprint("-parallelism=", row.shell))
 		o, flags, said := NewOptions(naming.Apply), pflag.NewFlagSet("", pflag.ContinueOnError), ""
 		o.AddFlags(flags)
-		if err := flags.Parse(strings.Fields("--image stock " + row.flags)); err != nil {
+		if err := flags.Parse(strings.Fields("--image stock --auto-approve " + row.flags)); err != nil {
 			t.Fatal(err)
 		}
 		r, err := o.Request(t.Context(), Env{

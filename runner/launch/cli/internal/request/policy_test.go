@@ -66,9 +66,10 @@ func TestLaunchTakesThePolicyOfTheLastApply(t *testing.T) {
 				t.Fatal(err)
 			}
 			r, err := o.Request(t.Context(), Env{
-				Name:    func() string { return "captf" },
-				Connect: func() (kubernetes.Interface, string, error) { return client, "infra", nil },
-				Say:     func(format string, args ...any) { said += fmt.Sprintf(format+"\n", args...) },
+				Terminal: true,
+				Name:     func() string { return "captf" },
+				Connect:  func() (kubernetes.Interface, string, error) { return client, "infra", nil },
+				Say:      func(format string, args ...any) { said += fmt.Sprintf(format+"\n", args...) },
 			}, "tc/old")
 			if err != nil {
 				t.Fatal(err)

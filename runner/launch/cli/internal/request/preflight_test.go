@@ -30,7 +30,7 @@ func TestLaunchRefusesExcludeInItsShell(t *testing.T) {
 		terminal bool
 		want     string
 	}{
-		{"", false, refused},
+		{"--auto-approve", false, refused},
 		{"--auto-approve", true, refused},
 		{"", true, goesOn},
 		{"--target a.c", false, goesOn},

@@ -88,9 +88,10 @@ func requestForOld(t *testing.T, client kubernetes.Interface, command string) (s
 		t.Fatal(err)
 	}
 	_, err = o.Request(t.Context(), Env{
-		Name:    func() string { return "captf" },
-		Connect: func() (kubernetes.Interface, string, error) { return client, "infra", nil },
-		Say:     func(format string, args ...any) { said += fmt.Sprintf(format+"\n", args...) },
+		Terminal: true,
+		Name:     func() string { return "captf" },
+		Connect:  func() (kubernetes.Interface, string, error) { return client, "infra", nil },
+		Say:      func(format string, args ...any) { said += fmt.Sprintf(format+"\n", args...) },
 	}, "tc/old")
 	return said, err
 }
