@@ -19,7 +19,7 @@ jobs:
     env: {TIER: "${{ matrix.tier }}"}
     steps:
       - uses: actions/checkout@v6
-        with: {persist-credentials: false, fetch-depth: 0} # the API is compared with released commits
+        with: {persist-credentials: false, fetch-depth: 0} # some checks build released commits
       - uses: actions/setup-go@v6
         with: {go-version: "1.26", check-latest: true}
       - uses: mamba-org/setup-micromamba@v3

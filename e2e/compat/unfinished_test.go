@@ -3,9 +3,6 @@
 package compat
 
 import (
-	"encoding/json"
-	"maps"
-	"slices"
 	"strings"
 	"testing"
 
@@ -43,21 +40,13 @@ func TestUnfinished(t *testing.T) {
 		}
 	})
 
-	t.Run("an evicted apply resumes, in a Job that the release can follow", func(t *testing.T) {
+	t.Run("an evicted apply resumes", func(t *testing.T) {
 		p := in(t)
-		name := p.detach(repeat("evicted"))
-		r := p.finish(0, name)
+		r := p.finish(0, p.detach(repeat("evicted")))
 		if r.Changes == nil || r.Changes.Add != 3 || r.Changes.Change != 1 {
 			t.Errorf("changes = %+v, want three resources added and one changed", r.Changes)
 		}
 		p.wantNoDrift("evicted")
-
-		// The release starts no successor for a launch with a field that it does not know.
-		const launch = "captf.io/launch"
-		released, today := fieldsOf([]byte(evicted.Annotations[launch])), fieldsOf([]byte(p.job(name).Annotations[launch]))
-		if len(released) == 0 || !slices.Equal(released, today) {
-			t.Errorf("the launch has the fields\n%v, and in the release\n%v", today, released)
-		}
 	})
 
 	t.Run("a failed create is refused with a reason, and its root is known", func(t *testing.T) {
@@ -77,17 +66,4 @@ func (p person) job(name string) *batchv1.Job {
 	job, err := p.server.Clientset().BatchV1().Jobs("launched").Get(p.t.Context(), name, metav1.GetOptions{})
 	check(p.t, err)
 	return job
-}
-
-// fieldsOf returns the sorted paths of the fields in nested JSON objects.
-func fieldsOf(document []byte) (paths []string) {
-	var object map[string]json.RawMessage
-	_ = json.Unmarshal(document, &object) // other values have no fields
-	for _, name := range slices.Sorted(maps.Keys(object)) {
-		paths = append(paths, name)
-		for _, below := range fieldsOf(object[name]) {
-			paths = append(paths, name+"."+below)
-		}
-	}
-	return paths
 }

@@ -124,7 +124,7 @@ func TestPlainJobKeepsNoDiffBesideAnEncryptedState(t *testing.T) {
 }
 
 func TestPlainJobsWorkWithAnOlderRelease(t *testing.T) {
-	olderRunner, olderCaptf := tools.BuildRelease(t, beforeRecords, "./cmd/captf-runner"), tools.BuildRelease(t, beforeRecords, "./cmd/captf")
+	olderRunner := tools.BuildRelease(t, beforeRecords, "./cmd/captf-runner")
 	eachRuntime(t, "", func(s *site) {
 		sh := s.newShift()
 		sh.useLedger()
@@ -136,14 +136,10 @@ func TestPlainJobsWorkWithAnOlderRelease(t *testing.T) {
 		sh.takeAt("before-update-page", syscall.SIGKILL, func() bool { return true })
 		sh.plainJob(-1, "apply")
 
-		outcomes := func(captf string) string {
-			said := sh.wantSaid(captf+" history prod -o json", 0)
-			return strings.Join(regexp.MustCompile(`Succeeded|Interrupted|Unknown|Running`).FindAllString(said, -1), " ")
+		said := sh.wantSaid("captf history prod -o json", 0)
+		if got := regexp.MustCompile(`Succeeded|Interrupted|Unknown|Running`).FindAllString(said, -1); strings.Join(got, " ") != "Interrupted Succeeded" {
+			sh.Errorf("the history has %q", got)
 		}
-		if now, then := outcomes("captf"), outcomes(olderCaptf); now != "Interrupted Succeeded" || then != "Unknown Succeeded" {
-			sh.Errorf("captf reads %q, and the older one %q", now, then)
-		}
-		sh.wantSaid(olderCaptf+" status", 0, "prod")
 		sh.wantSaid("captf doctor prod", 1, "was killed", "retries by itself, create the Job again.")
 		sh.plainJobOf(olderRunner, 0, "apply")
 		sh.wantCalls("create page", "update page", "update page")

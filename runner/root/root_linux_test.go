@@ -18,7 +18,7 @@ func TestUnread(t *testing.T) {
 	if m, err := Scan(dir); !errors.Is(err, syscall.EIO) {
 		t.Errorf("module = %+v, error = %v, want that of the disk", m, err)
 	}
-	if levels, err := parentsOf(filepath.Join(dir, "main.tf"), 0); !errors.Is(err, syscall.EIO) {
-		t.Errorf("levels = %d, error = %v, want that of the disk", levels, err)
+	if found, err := Above(dir, dir); !errors.Is(err, syscall.EIO) {
+		t.Errorf("paths = %v, error = %v, want that of the disk", found, err)
 	}
 }

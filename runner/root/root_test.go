@@ -291,9 +291,8 @@ func TestNoDirectory(t *testing.T) {
 	none := filepath.Join(t.TempDir(), "none")
 	_, scanErr := Scan(none)
 	_, hasErr := HasConfig(none)
-	_, parentsErr := Parents(none)
-	_, valuesErr := Values(none)
-	for _, err := range []error{scanErr, hasErr, parentsErr, valuesErr} {
+	_, aboveErr := Above(none, none)
+	for _, err := range []error{scanErr, hasErr, aboveErr} {
 		if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), none) {
 			t.Errorf("got %v, want fs.ErrNotExist with the path", err)
 		}
@@ -330,8 +329,8 @@ func FuzzScan(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n, err := Parents(dir); err != nil || n < 0 || n > parentCount(dir) {
-			t.Errorf("parents: %d, %v", n, err)
+		if _, err := Above(dir, dir); err != nil {
+			t.Error(err)
 		}
 		if err := os.WriteFile(filepath.Join(dir, OverrideName), Override("http"), 0o600); err != nil {
 			t.Fatal(err)

@@ -167,7 +167,7 @@ func TestNoSuccessor(t *testing.T) {
 		"--retries 0":                     {"apply --retries 0", evicted, 3},
 		"could replace an object twice":   {"apply --replace a.b", evicted, 3},
 		"commit of its root is not known": {"apply --root git::https://127.0.0.1/infra?ref=main", evicted, 3},
-		"may be an older one":             {"apply", changed(func(e *jobtest.End) { e.Serial = 1 }), 3},
+		"has not recorded whether":        {"apply", changed(func(e *jobtest.End) { e.Serial = 1 }), 3},
 	} {
 		t.Run(why, func(t *testing.T) {
 			term := setUp(t)

@@ -22,9 +22,8 @@ func (bareObject) Complete(*launch.Record, *state.Summary) (launch.Template, map
 func TestJobThatChangesResourcesKeepsAHandoverWithoutRetries(t *testing.T) {
 	for op, want := range map[naming.Op]bool{naming.Apply: true, naming.Destroy: true, naming.Plan: false} {
 		template, _, err := First{Completer: bareObject{op: op}}.Complete(nil, nil)
-		keeps := len(template.Env) == 1 && template.Env[0].Name == "CAPTF_KEEP_HANDOVER"
-		if err != nil || keeps != want {
-			t.Errorf("%s: variables %v, %v", op, template.Env, err)
+		if err != nil || template.KeepHandover != want {
+			t.Errorf("%s: keeps a handover: %t, %v", op, template.KeepHandover, err)
 		}
 	}
 }

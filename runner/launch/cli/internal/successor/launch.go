@@ -14,13 +14,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/internal/stored/requirement"
 	"github.com/captf/captf-runner/runner/launch"
@@ -114,9 +112,7 @@ func (f First) Complete(last *launch.Record, now *state.Summary) (launch.Templat
 	// The handover is the runner's record of whether a retry is safe. An apply or a destroy needs it even with
 	// --retries 0, because a Job queue may give the same Job a second pod.
 	op := f.Desired().Op
-	if op == naming.Apply || op == naming.Destroy || (f.Retries > 0 && Repeats(op)) {
-		t.Env = append(slices.Clip(t.Env), corev1.EnvVar{Name: runflag.KeepHandover.Env(), Value: "true"})
-	}
+	t.KeepHandover = op == naming.Apply || op == naming.Destroy || (f.Retries > 0 && Repeats(op))
 	l := Launch{Desired: f.Desired(), Template: t, Retries: f.Retries}
 	t.Adjust = func(job *batchv1.Job) {
 		if l.Template.Adjust != nil {

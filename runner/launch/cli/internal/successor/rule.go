@@ -158,7 +158,7 @@ func refuseHazards(f facts) *Refusal {
 	case f.handover == nil && f.outcome.Untouched:
 		return nil
 	case f.handover == nil:
-		return &Refusal{Why: "its runner, which may be an older one, has not recorded whether that is safe"}
+		return &Refusal{Why: "its runner has not recorded whether that is safe"}
 	case f.handover.WriteOnly != "":
 		return &Refusal{Why: f.handover.WriteOnly + " share a generated secret in write-only arguments"}
 	case f.handover.Actions != "":
