@@ -69,9 +69,20 @@ func (l Launch) mark(job *batchv1.Job) {
 func launchOf(job *batchv1.Job) *Launch {
 	decoder := json.NewDecoder(strings.NewReader(job.Annotations[annotationLaunch]))
 	decoder.DisallowUnknownFields()
-	var l Launch
-	if err := decoder.Decode(&l); err != nil {
+	var stored struct {
+		Launch
+		Template struct {
+			launch.Template
+			StopOnUnknown bool // how earlier releases have stored --on-unknown stop
+		}
+	}
+	if err := decoder.Decode(&stored); err != nil {
 		return nil
+	}
+	l := stored.Launch
+	l.Template = stored.Template.Template
+	if stored.Template.StopOnUnknown {
+		l.Template.OnUnknown = naming.OnUnknownStop
 	}
 	return &l
 }
