@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 
+	"github.com/captf/captf-runner/internal/kube/paged"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -105,22 +106,16 @@ func (e *Entry) noteCluster(marks map[string]string) {
 	}
 }
 
-var managed = metav1.ListOptions{LabelSelector: naming.LabelManaged + "=true", Limit: 500}
+const managed = naming.LabelManaged + "=true"
 
 // onlyMetadata is the Accept header that asks the API server to list Secrets without their data. client-go's metadata
 // client does the same, but cannot be made from a clientset, which is all that the launch command is given.
 const onlyMetadata = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
 
 func (n Namespace) addSecrets(ctx context.Context, found map[string]*Entry) error {
-	for opts, more := managed, true; more; more = opts.Continue != "" {
-		list, err := n.listSecrets(ctx, opts)
-		if err != nil {
-			return fmt.Errorf("list secrets: %w", err)
-		}
-		for _, s := range list.Items {
-			addSecret(found, s)
-		}
-		opts.Continue = list.Continue
+	err := paged.Each(ctx, n.listSecrets, managed, func(s *metav1.PartialObjectMetadata) { addSecret(found, *s) })
+	if err != nil {
+		return fmt.Errorf("list secrets: %w", err)
 	}
 	for _, e := range found {
 		if e.newest != nil {
@@ -130,18 +125,17 @@ func (n Namespace) addSecrets(ctx context.Context, found map[string]*Entry) erro
 	return nil
 }
 
-func (n Namespace) listSecrets(ctx context.Context, opts metav1.ListOptions) (list metav1.PartialObjectMetadataList, err error) {
+func (n Namespace) listSecrets(ctx context.Context, opts metav1.ListOptions) (*metav1.PartialObjectMetadataList, error) {
+	list := &metav1.PartialObjectMetadataList{}
 	client := n.Client.CoreV1().RESTClient()
 	if client == (*rest.RESTClient)(nil) { // a fake clientset has none
 		whole, err := n.Client.CoreV1().Secrets(n.Name).List(ctx, opts)
 		body, _ := json.Marshal(whole) // cannot fail for API types
-		err = cmp.Or(err, json.Unmarshal(body, &list))
-		return list, err
+		return list, cmp.Or(err, json.Unmarshal(body, list))
 	}
 	answer := client.Get().Namespace(n.Name).Resource("secrets").VersionedParams(&opts, scheme.ParameterCodec).SetHeader("Accept", onlyMetadata).Do(ctx)
 	body, _ := answer.Raw() // use answer.Error instead, which has the server's message
-	err = cmp.Or(answer.Error(), json.Unmarshal(body, &list))
-	return list, err
+	return list, cmp.Or(answer.Error(), json.Unmarshal(body, list))
 }
 
 func addSecret(found map[string]*Entry, s metav1.PartialObjectMetadata) {
@@ -165,19 +159,11 @@ func addSecret(found map[string]*Entry, s metav1.PartialObjectMetadata) {
 }
 
 func (n Namespace) addLeases(ctx context.Context, found map[string]*Entry) error {
-	opts := managed
-	for {
-		list, err := n.Client.CoordinationV1().Leases(n.Name).List(ctx, opts)
-		if err != nil {
-			return fmt.Errorf("list leases: %w", err)
-		}
-		for i := range list.Items {
-			addLease(found, &list.Items[i])
-		}
-		if opts.Continue = list.Continue; opts.Continue == "" {
-			return nil
-		}
+	err := paged.Each(ctx, n.Client.CoordinationV1().Leases(n.Name).List, managed, func(l *coordinationv1.Lease) { addLease(found, l) })
+	if err != nil {
+		return fmt.Errorf("list leases: %w", err)
 	}
+	return nil
 }
 
 func addLease(found map[string]*Entry, l *coordinationv1.Lease) {

@@ -11,6 +11,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/kube/paged"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
@@ -27,10 +28,10 @@ type Stack struct {
 	Jobs []history.Run
 }
 
-// Stacks lists the stacks, sorted like [Namespace.List]. It reads no Secret's data, and holds only one page
+// Stacks lists the stacks, sorted like [Namespace.List]. It reads no Secret's data, and holds only two pages
 // of Jobs at a time.
 func (n Namespace) Stacks(ctx context.Context) ([]*Stack, error) {
-	return n.stacks(ctx, managed.LabelSelector)
+	return n.stacks(ctx, managed)
 }
 
 // stacks lists the stacks whose Secrets or Jobs match a label selector. It lists the Jobs after the Secrets, so that a
@@ -60,7 +61,7 @@ func (n Namespace) stacks(ctx context.Context, selector string) ([]*Stack, error
 			stackOf(recorded, secret.ObjectMeta).History = &secret.ObjectMeta
 		}
 	}
-	err = n.eachJob(ctx, selector+","+jobmark.Op, func(job *batchv1.Job) {
+	err = paged.Each(ctx, n.Client.BatchV1().Jobs(n.Name).List, selector+","+jobmark.Op, func(job *batchv1.Job) {
 		o := history.OwnerOf(job.ObjectMeta)
 		_, ours := naming.ParseJob(o, job.Name)
 		if ours {
@@ -69,29 +70,12 @@ func (n Namespace) stacks(ctx context.Context, selector string) ([]*Stack, error
 		}
 	})
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("list jobs: %w", err)
 	}
 	for _, s := range stacks {
 		slices.SortStableFunc(s.Jobs, func(a, b history.Run) int { return a.Started.Compare(b.Started) })
 	}
 	return slices.SortedFunc(maps.Values(stacks), func(a, b *Stack) int { return a.compare(b.Entry) }), nil
-}
-
-func (n Namespace) eachJob(ctx context.Context, selector string, visit func(*batchv1.Job)) error {
-	opts := metav1.ListOptions{LabelSelector: selector, Limit: managed.Limit}
-	for {
-		page, err := n.Client.BatchV1().Jobs(n.Name).List(ctx, opts)
-		if err != nil {
-			return fmt.Errorf("list jobs: %w", err)
-		}
-		for i := range page.Items {
-			visit(&page.Items[i])
-		}
-		if page.Continue == "" {
-			return nil
-		}
-		opts.Continue = page.Continue
-	}
 }
 
 // candidates lists the stacks that the target may mean, normally only those with its name. It lists all stacks in two
@@ -112,7 +96,7 @@ func (n Namespace) candidates(ctx context.Context, t Target) ([]*Stack, error) {
 		}
 		label = histories[0].Labels[naming.LabelOwnerName]
 	}
-	stacks, err := n.stacks(ctx, managed.LabelSelector+","+naming.LabelOwnerName+"="+label)
+	stacks, err := n.stacks(ctx, managed+","+naming.LabelOwnerName+"="+label)
 	ofKind := func(s *Stack) bool { return Spells(t.Resource, s.Object.Kind) }
 	if err == nil && t.Resource != "" && !slices.ContainsFunc(stacks, ofKind) {
 		return n.Stacks(ctx)
@@ -155,19 +139,12 @@ func (n Namespace) FindStack(ctx context.Context, t Target) (*Stack, error) {
 // Secrets returns the metadata of the Secrets that match a label selector.
 func (n Namespace) Secrets(ctx context.Context, selector string) ([]metav1.PartialObjectMetadata, error) {
 	var all []metav1.PartialObjectMetadata
-	opts := metav1.ListOptions{LabelSelector: selector, Limit: managed.Limit}
-	for {
-		page, err := n.listSecrets(ctx, opts)
-		if err != nil {
-			return nil, fmt.Errorf("list secrets: %w", err)
-		}
-		for _, secret := range page.Items {
-			secret.ManagedFields = nil // large, and of no use here
-			all = append(all, secret)
-		}
-		if page.Continue == "" {
-			return all, nil
-		}
-		opts.Continue = page.Continue
+	err := paged.Each(ctx, n.listSecrets, selector, func(secret *metav1.PartialObjectMetadata) {
+		secret.ManagedFields = nil // large, and of no use here
+		all = append(all, *secret)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list secrets: %w", err)
 	}
+	return all, nil
 }

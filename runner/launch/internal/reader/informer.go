@@ -122,6 +122,8 @@ func (i *informer[T]) report(verb string, err error) error {
 	return err
 }
 
+const pageSize = 500
+
 // list reads one page of a list. It always asks for the newest data, whereas a plain informer would accept data of any
 // age.
 func (i *informer[T]) list(ctx context.Context, opts metav1.ListOptions) (runtime.Object, error) {
@@ -132,7 +134,7 @@ func (i *informer[T]) list(ctx context.Context, opts metav1.ListOptions) (runtim
 		i.expected = ""
 		i.mu.Unlock()
 	}
-	list, err := i.client.list(ctx, metav1.ListOptions{LabelSelector: i.selector, Limit: PageSize, Continue: opts.Continue})
+	list, err := i.client.list(ctx, metav1.ListOptions{LabelSelector: i.selector, Limit: pageSize, Continue: opts.Continue})
 	if err != nil {
 		return nil, i.report("list", err)
 	}

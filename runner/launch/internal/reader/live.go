@@ -8,12 +8,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/kube/paged"
 	"github.com/captf/captf-runner/runner/launch/internal/label"
 	"github.com/captf/captf-runner/runner/naming"
 )
-
-// PageSize is the maximum number of objects per request of a list.
-const PageSize = 500
 
 // Live is the [Reader] that asks the API server for every list.
 type Live struct {
@@ -37,18 +35,11 @@ func (l Live) jobs(ctx context.Context, required ...string) ([]*batchv1.Job, err
 		return nil, err
 	}
 	var jobs []*batchv1.Job
-	opts := metav1.ListOptions{LabelSelector: selector, Limit: PageSize}
-	for {
-		list, err := l.clients.Jobs.List(ctx, opts)
-		if err != nil {
-			return nil, fmt.Errorf("list the jobs of %s: %w", l.object, err)
-		}
-		jobs = append(jobs, pointers(list.Items)...)
-		if list.Continue == "" {
-			return jobs, nil
-		}
-		opts.Continue = list.Continue
+	err = paged.Each(ctx, l.clients.Jobs.List, selector, func(job *batchv1.Job) { jobs = append(jobs, job) })
+	if err != nil {
+		return nil, fmt.Errorf("list the jobs of %s: %w", l.object, err)
 	}
+	return jobs, nil
 }
 
 func (l Live) Pods(ctx context.Context) ([]*corev1.Pod, error) {
