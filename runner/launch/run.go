@@ -112,8 +112,7 @@ func (r Run) plan() *result.Plan {
 	return nil
 }
 
-// imported reports whether the run has imported an object that a killed run had left outside the state. An older runner
-// never does.
+// imported reports whether the run has imported an object that a killed run had left outside the state.
 func (r Run) imported() bool {
 	res := r.result()
 	return res != nil && res.Recovery != nil && res.Recovery.Imported+res.Recovery.Found > 0

@@ -9,7 +9,7 @@ import (
 )
 
 // These environment variables tell the runner which pod it is in. Only a Job that a launcher has created itself has
-// them, and an older runner ignores them.
+// them.
 const (
 	EnvPodUID       = "CAPTF_POD_UID"
 	EnvPodName      = "CAPTF_POD_NAME"

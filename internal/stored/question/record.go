@@ -7,8 +7,7 @@ import (
 	"strings"
 )
 
-// Annotation is the annotation on a state's first Secret that holds the [Record] as JSON. Older programs leave it
-// alone.
+// Annotation is the annotation on a state's first Secret that holds the [Record] as JSON.
 const Annotation = "captf.io/questions"
 
 // Record gives each question an ID. The IDs are random, and an answer uses its ID up. So no answer fits a later

@@ -15,7 +15,6 @@ func TestFailureOfARememberedPolicySaysWhereItCameFrom(t *testing.T) {
 	}{
 		{"/check", "policy", "the policy refused the plan (exit status 1): no policies found", true},
 		{"/check", "usage", `--policy: exec: "/check": no such file or directory`, true},
-		{"/check", "usage", "flag provided but not defined: -policy", true},
 		{"/check", "provider", "creating my-policy: no quota", false},
 		{"", "policy", "the policy refused the plan", false},
 	} {
