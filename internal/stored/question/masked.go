@@ -56,8 +56,8 @@ func (f Facts) nameOf(address string) (name string, isShared bool) {
 	return name, len(f.addressesOf(name)) > 1 || isRepeated(ofObjects) || isRepeated(ofResources)
 }
 
-// addressesOf returns the addresses in the journal and the approvals that name, a possibly masked address from a
-// result, can stand for.
+// addressesOf returns the real addresses that a masked one may stand for. For example, a.b["(sensitive)"] may be
+// a.b["x"] or a.b["y"]. It considers only what a run can ask about: interrupted creates, updates and actions.
 func (f Facts) addressesOf(name string) []string {
 	all := slices.AppendSeq(slices.Collect(maps.Keys(entriesOf(f.Journal))), maps.Keys(f.Approvals.CutOff))
 	for _, a := range f.Approvals.Actions {

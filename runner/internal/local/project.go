@@ -116,8 +116,9 @@ func (p *Project) Conclude(err error, end func(error) error) (*result.Result, er
 	return res, errors.Join(err, unwritten)
 }
 
-// withUnsavedState adds to the error of a run where the state is that an earlier run could not save.
-// That state decides the exit code until it is pushed, whatever has failed.
+// withUnsavedState appends "the state of an earlier run is in FILE" to the error of a failed run, if an earlier run has
+// left a state that it could not save. Until that state is pushed, every failure exits with the code for an unsaved
+// state, whatever its own cause. Without the addition, the message would not explain that code.
 func (p *Project) withUnsavedState(err error) error {
 	where := p.Results.State()
 	if err == nil || where == "" || strings.Contains(err.Error(), where) {
