@@ -148,6 +148,8 @@ func TestModuleIsReadAsByItsRuntime(t *testing.T) {
 		"an override keeps a source":     {OpenTofu, files{"z.tf": call, "old/a.tf": vpc, "override.tf": `module "m" { n = 1 }`}, "hashicorp/aws"},
 		"an override is for one module":  {OpenTofu, files{"z.tf": call, "old/a.tf": wrong, "override.tf": right}, "9.0.0"},
 		"a twin in a called module":      {OpenTofu, files{"z.tf": call, "old/a.tf": wrong, "old/a.tofu": right}, ""},
+		"a source from a local":          {OpenTofu, files{"versions.tf": strings.Replace(wrong, `"example.test/captf/probe"`, "local.source", 1)}, ""},
+		"no source":                      {OpenTofu, files{"versions.tf": strings.Replace(wrong, `source = "example.test/captf/probe",`, "", 1)}, "hashicorp/probe"},
 		"a broken called module":         {OpenTofu, files{"z.tf": call, "old/a.tf": "resource {"}, "read: old/a.tf:1"},
 	} {
 		t.Run(name, func(t *testing.T) {
