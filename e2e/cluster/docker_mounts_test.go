@@ -50,7 +50,8 @@ func dockerLostState(t *testing.T, runtime, image string) {
 	}
 
 	module := mountable(t, "a+rwX", files)
-	wantSaid(t, run(0, "apply", module), advice)
+	wantSaid(t, run(2, "apply", module), advice, "or -v /captf/work")
+	run(0, "apply", module, "/captf/work")
 	wantSaid(t, run(2, "apply", module), "remove /captf/module/"+note)
 	run(2, "destroy", module)
 	harness.WantFile(t, filepath.Join(world, "created"), "x")
@@ -63,7 +64,8 @@ func dockerLostState(t *testing.T, runtime, image string) {
 	wantSaid(t, run(0, "destroy", module, volume), "1 destroyed")
 
 	unwritable := mountable(t, "go=rX", files)
-	wantSaid(t, run(0, "apply", unwritable), advice, "cannot write its note")
+	wantSaid(t, run(2, "apply", unwritable), advice)
+	wantSaid(t, run(0, "plan", unwritable), advice, "cannot write its note")
 }
 
 // dockerCheckoutAsWorkdir mounts a checkout with a folder named root on the working directory.

@@ -46,3 +46,33 @@ func TestLocalModuleWithState(t *testing.T) {
 		}
 	})
 }
+
+func TestRenamedModuleIsNotAppliedAnew(t *testing.T) {
+	t.Parallel()
+	f := harness.New(t, tools.AnyRuntime(t), harness.NewLocal)
+	f.Must(t, 0, "apply")
+	// moveTo renames the module, and follows the advice of the refusal.
+	moveTo := func(name string) {
+		t.Helper()
+		old := filepath.Base(f.Config)
+		if err := os.Rename(f.Config, filepath.Join(f.Dir, name)); err != nil {
+			t.Fatal(err)
+		}
+		f.Config = filepath.Join(f.Dir, name)
+		said, _ := f.Command(t.Context(), "apply").CombinedOutput()
+		_, advice, _ := strings.Cut(string(said), "`statesrv ")
+		advice, _, _ = strings.Cut(advice, "`")
+		push := exec.Command(tools.Build(t, "./cmd/statesrv"), strings.Fields(advice)...)
+		push.Dir = f.Dir
+		if text, err := push.CombinedOutput(); err != nil || !strings.HasSuffix(advice, old+"/state.tfstate") {
+			t.Fatalf("%s: %v: %s", said, err, text)
+		}
+	}
+	moveTo("second")
+	moveTo("a-third")
+	harness.WantChanges(t, f.Must(t, 0, "apply"), result.Changes{})
+
+	f.Config = filepath.Join(f.Dir, "new") // it has nothing in common with the states that are left
+	f.Write(t, "main.tf", `resource "terraform_data" "other" {}`)
+	harness.WantChanges(t, f.Must(t, 0, "apply"), result.Changes{Add: 1})
+}
