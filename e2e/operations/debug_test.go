@@ -122,3 +122,22 @@ state {
 	}
 	wantDebug(t, f, 2, "does not exist")
 }
+
+func TestPreventDestroyNamesTheArgument(t *testing.T) {
+	t.Parallel()
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f := harness.New(t, runtime, harness.NewOpaque)
+		f.Write(t, "main.tf", `variable "files" {}
+variable "v" { default = "first" }
+resource "terraform_data" "db" {
+  triggers_replace = var.v
+  lifecycle { prevent_destroy = true }
+}`)
+		f.Must(t, 0, "apply")
+		const why = "terraform_data.db: these arguments force a replacement: triggers_replace"
+		if o := f.Must(t, 1, "plan", "--var=v=hunter2"); !strings.Contains(o.Result.Error.Tail, why) || strings.Contains(o.String(), "hunter2") {
+			t.Errorf("want the argument, and no diff\n%s", o)
+		}
+		wantDebug(t, f, 1, why, "--var=v=hunter2")
+	})
+}

@@ -67,9 +67,15 @@ func SelectedIn(data string) string {
 	return strings.TrimSpace(string(name))
 }
 
-// HoldsResources reports whether the state file at path has resources. It returns true for a damaged or encrypted
+// maxRead is the size in bytes up to which a state is read to see whether it has resources. No empty state comes near it.
+const maxRead = 16 << 20
+
+// HoldsResources reports whether the state file at path has resources. It returns true for a damaged, encrypted or huge
 // state, which may have some, and false for a missing or empty file.
 func HoldsResources(path string) (bool, error) {
+	if info, err := os.Stat(path); err == nil && info.Size() > maxRead {
+		return true, nil
+	}
 	data, err := os.ReadFile(path)
 	if absent(err) || err == nil && len(bytes.TrimSpace(data)) == 0 {
 		return false, nil
