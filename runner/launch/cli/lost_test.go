@@ -27,7 +27,7 @@ func TestPlanOrDriftCheckWithoutItsResultIsNoSuccess(t *testing.T) {
 
 	for _, end := range []jobtest.End{cut, {Message: `{"version":1,"op":"drift","error":null,"partial":true}`}} {
 		launch(end, 3, "drift", "--fail-on-drift")
-		term.says(term.err, "launch it again", "a current runner and the right to get pods")
+		term.says(term.err, "launch it again", "needs the right to get pods")
 		if strings.Contains(term.err.String(), "succeeded") {
 			t.Errorf("it reports a success:\n%s", term.err)
 		}
