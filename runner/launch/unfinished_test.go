@@ -77,6 +77,7 @@ func TestDeletionWaitsIfTheRootOfAnApplyIsLostWithItsJob(t *testing.T) {
 	m.inputs("new")
 	job := m.starts(naming.Apply)
 	m.must(m.launcher.Clients.deleteJobs(t.Context(), m.jobs()))
+	m.inputs("newer")
 	m.spec.Schedule.Deleting = true
 	m.ahead = time.Hour
 	m.comesTo(ReasonRootUnknown)
@@ -85,8 +86,39 @@ func TestDeletionWaitsIfTheRootOfAnApplyIsLostWithItsJob(t *testing.T) {
 
 	m.must(m.launcher.Clients.Secrets.Delete(t.Context(), record, metav1.DeleteOptions{}))
 	image := m.starts(naming.Destroy).Spec.Template.Spec.Containers[0].Image
-	if image != "new" {
+	if image != "newer" {
 		t.Errorf("the destroy has image %q, want the current one", image)
+	}
+}
+
+func TestForegroundDeletionDuringAnApply(t *testing.T) {
+	for name, row := range map[string]struct {
+		change func(*managed)
+		image  string // of the destroy; empty if that has to wait
+	}{
+		"of new inputs": {func(m *managed) { m.inputs("new") }, "new"},
+		"that undoes drift": {func(m *managed) {
+			m.spec.Schedule = Schedule{DriftEvery: 1, Remediate: true}
+			m.run(naming.Drift, reports(`"drift":{"detected":true,"update":1}`))
+		}, "a"},
+		"of a branch": {func(m *managed) { m.spec.Template.Root = "git::https://git.example/infra.git?ref=main" }, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := applied(t)
+			row.change(m)
+			m.starts(naming.Apply)
+			m.collectWitness()
+			m.collectState()
+			m.deleteJobs()
+			m.spec.Schedule.Deleting = true
+			m.ahead = time.Hour
+			m.run(naming.Restore, jobtest.Succeeded)
+			if row.image == "" {
+				m.comesTo(ReasonRootUnknown)
+			} else if image := m.starts(naming.Destroy).Spec.Template.Spec.Containers[0].Image; image != row.image {
+				t.Errorf("the destroy has image %q, want %q", image, row.image)
+			}
+		})
 	}
 }
 
