@@ -97,7 +97,10 @@ func TestTutorial(t *testing.T) {
 // TestControllerPage uses the tutorial's namespace, so it runs after that test, and not in parallel.
 func TestControllerPage(t *testing.T) {
 	deleteAtEnd(t, "captf")
-	followPages(t, `cd "$PROJECT"; kubectl delete namespace captf --ignore-not-found`, "controller.md")
+	followPages(t, `cd "$PROJECT"; kubectl delete namespace captf --ignore-not-found`, "controller.md", "install.md")
+	if left := kubectl(t, "-n", "captf", "get", "secrets", "-l", "tfstate=true", "-o", "name"); !strings.Contains(left, "secret/tfstate-") {
+		t.Errorf("no state has outlived the commands that uninstall: %q", left)
+	}
 }
 
 // TestTaskPages runs each guide for the CLI in a namespace of its own, beside a folder that the bare runtime has applied.
