@@ -32,6 +32,13 @@ func TestLaterRunsHaveTheIdentityOfTheApply(t *testing.T) {
 
 	term.write("patch.yaml", "spec: {template: {spec: {containers: [{name: runner, env: [{name: TOKEN, value: hunter2}]}]}}}")
 	term.applies("--image one --job-patch "+patch, jobtest.Succeeded)
-	term.must(2, "drift", "tc/prod", "--dry-run")
-	term.says(term.err, "--job-patch that is not recorded")
+	for _, op := range []string{"drift", "apply"} {
+		term.clear()
+		term.must(2, op, "tc/prod", "--dry-run")
+		term.says(term.err, "--job-patch that is not recorded", "a file with {}")
+	}
+	term.must(0, "plan", "tc/prod", "--dry-run")
+	term.must(0, "apply", "tc/prod", "--dry-run", "--job-patch", patch)
+	term.applies("--job-patch "+term.write("patch.yaml", "{}"), jobtest.Succeeded)
+	term.must(0, "apply", "tc/prod", "--dry-run")
 }
