@@ -137,6 +137,10 @@ output "key" {
 method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
 state { method = method.aes_gcm.m }`}
 	const apply = "apply --image stock -f DIR --pass-env TF_ENCRYPTION --var zone="
+	s.launch(0, "plan --image stock -f DIR --pass-env TF_ENCRYPTION --var zone=north")
+	s.write("terraform.tfstate", `{"version":4,"serial":5,"lineage":"local","resources":[{}]}`)
+	s.launch(2, apply+"north", "create everything again") // although the plan has left a state that cannot be read
+	s.check(os.Remove(filepath.Join(s.dir, "terraform.tfstate")))
 	s.launch(0, apply+"north", `zone = "north"`, "key = (sensitive)")
 	s.wantHidden(s.read(0, "output tc/prod -o json", `"north"`, `"key" is left out`))
 

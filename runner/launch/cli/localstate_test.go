@@ -5,12 +5,31 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
+
+func TestHugeFileOfTheRootIsRefusedUnread(t *testing.T) {
+	for name, says := range map[string]string{"terraform.tfvars": "terraform.tfvars is larger than 64 MiB", "terraform.tfstate": "is a state of this root"} {
+		term := setUp(t)
+		if err := os.Truncate(term.write(name, ""), 2<<30); err != nil {
+			t.Fatal(err)
+		}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		term.must(2, term.args("apply", "--dry-run")...)
+		runtime.ReadMemStats(&after)
+		term.says(term.err, says)
+		if used := (after.TotalAlloc - before.TotalAlloc) >> 20; used > 500 {
+			t.Errorf("%s took %d MiB", name, used)
+		}
+	}
+}
 
 func TestFolderThatWasRunBefore(t *testing.T) {
 	const s3 = "terraform {\n backend \"s3\" { key = \"dev\" }\n}"

@@ -13,6 +13,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/captf/captf-runner/internal/files/hclfile"
+	"github.com/captf/captf-runner/internal/files/textfile"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -123,6 +124,9 @@ func (m *module) add(body hcl.Body) {
 	}
 }
 
+// MaxVarFile is the size in bytes up to which a variable file of the root is read.
+const MaxVarFile = 64 << 20
+
 // rootValues returns the values that the root's own variable files and the given ones set.
 func rootValues(dir string, given []root.VarFile) (map[string]cty.Value, error) {
 	entries, err := os.ReadDir(dir)
@@ -135,7 +139,7 @@ func rootValues(dir string, given []root.VarFile) (map[string]cty.Value, error) 
 		if !root.IsAutoLoaded(name) || entry.IsDir() {
 			continue
 		}
-		content, err := os.ReadFile(filepath.Join(dir, name))
+		content, err := textfile.ReadFile(filepath.Join(dir, name), MaxVarFile)
 		if err != nil {
 			return nil, err
 		}
