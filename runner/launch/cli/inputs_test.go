@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -29,6 +30,53 @@ func TestAnotherFolderIsNamed(t *testing.T) {
 	}
 	term.must(0, "plan", "tc/prod", "--dry-run", "-f", second+"/staging/app")
 	term.says(term.err, `had the folder "prod/app", and this run has "staging/app"`)
+}
+
+func TestFolderOfAnotherEnvironmentNeedsAnApproval(t *testing.T) {
+	files := map[string]string{"envs/prod/main.tf": "#", "envs/stage/main.tf": "#"}
+	repos := gittest.New(t)
+	repos.Commit("infra", files)
+	repos.Git("infra", "reset", "--hard")
+	for name, top := range map[string]string{"in git": repos.Git("infra", "rev-parse", "--show-toplevel"), "without git": filetest.Tree(t, files)} {
+		t.Run(name, func(t *testing.T) {
+			term := setUp(t)
+			term.kubelet.Resources = 1
+			term.dir = top + "/envs/prod"
+			term.applies("--image one -f "+term.dir, jobtest.Succeeded)
+			term.must(0, term.args("apply", "--dry-run")...)
+
+			term.dir = top + "/envs/stage"
+			term.must(2, term.args("apply", "--detach")...)
+			term.says(term.err, "another environment", "--approve")
+			term.must(0, term.args("apply", "--dry-run", "--approve", "p3:"+strings.Repeat("0", 64))...)
+			term.must(0, term.args("destroy", "--dry-run")...)
+
+			term.dir = top + "/envs/live"
+			if err := os.Rename(top+"/envs/prod", term.dir); err != nil {
+				t.Fatal(err)
+			}
+			term.must(0, term.args("apply", "--dry-run")...)
+		})
+	}
+}
+
+func TestPrivateFileStopsOnlyAnApplyAndItsPlan(t *testing.T) {
+	term, repos := setUp(t), gittest.New(t)
+	repos.Commit("infra", map[string]string{"main.tf": "variable \"a\" {}\nvariable \"b\" {}"})
+	repos.Git("infra", "reset", "--hard")
+	term.dir = repos.Git("infra", "rev-parse", "--show-toplevel")
+	values := term.write("prod.tfvars", "a = 1\nb = 2")
+	term.must(0, term.args("apply", "--dry-run", "--var-file", values)...)
+
+	private := term.write(".env", "TOKEN=hunter2")
+	for _, op := range []string{"plan", "apply"} {
+		term.clear()
+		term.must(2, term.args(op, "--detach", "--var-file", values)...)
+		term.says(term.err, `[".env"]`, ".terraformignore", "--include "+private)
+	}
+	term.must(0, term.args("apply", "--dry-run", "--var-file", values, "--include", private)...)
+	term.must(0, term.args("plan", "--dry-run", "--destroy")...)
+	term.must(0, term.args("destroy", "--dry-run")...)
 }
 
 func TestCloudBlockIsRefusedBeforeTheUpload(t *testing.T) {
