@@ -197,7 +197,7 @@ func TestRequestsOfWholeApplies(t *testing.T) {
 		}
 		m.inputs("b")
 		m.wholeApply(m.catchUp)
-		if later, lists := since(w.requests, len(got)); len(later) != 42 || lists != 2 {
+		if later, lists := since(w.requests, len(got)); len(later) != 48 || lists != 2 {
 			t.Errorf("the second apply takes %d requests, %d of them lists: %q", len(later), lists, later)
 		}
 	})

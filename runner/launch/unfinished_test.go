@@ -14,6 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/captf/captf-runner/internal/test/jobtest"
@@ -107,12 +108,13 @@ func TestForegroundDeletionDuringAnApply(t *testing.T) {
 			m := applied(t)
 			row.change(m)
 			m.starts(naming.Apply)
+			if m.owners() > 0 {
+				t.Error("the state would be deleted, with what the apply has created")
+			}
 			m.collectWitness()
-			m.collectState()
 			m.deleteJobs()
 			m.spec.Schedule.Deleting = true
 			m.ahead = time.Hour
-			m.run(naming.Restore, jobtest.Succeeded)
 			if row.image == "" {
 				m.comesTo(ReasonRootUnknown)
 			} else if image := m.starts(naming.Destroy).Spec.Template.Spec.Containers[0].Image; image != row.image {
@@ -120,6 +122,34 @@ func TestForegroundDeletionDuringAnApply(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestApplyThatNeverStartedGivesTheStateBack(t *testing.T) {
+	m := applied(t)
+	m.inputs("mistyped")
+	job := m.starts(naming.Apply)
+	m.must(m.kubelet.Run(t.Context(), job.Name, jobtest.End{NoPod: true, Condition: batchv1.JobReasonDeadlineExceeded}))
+	m.comesTo(ReasonBackingOff)
+	if outcome := m.jobs()[1].Outcome; !outcome.Untouched || m.owners() != 2 {
+		t.Errorf("the outcome is %+v, and there are %d owner references", outcome, m.owners())
+	}
+}
+
+func TestOrphanedStateOfAFailedApplyIsKeptWithoutAWitness(t *testing.T) {
+	m := applied(t)
+	m.inputs("new")
+	m.run(naming.Apply, jobtest.Unfinished)
+	m.spec.Schedule.OnDelete = DeletionKeep // which takes the owner off the state
+	m.comesTo(ReasonBackingOff)
+	for _, r := range m.jobs() {
+		_, err := m.launcher.Clients.Jobs.Patch(t.Context(), r.Name, types.MergePatchType, []byte(`{"metadata":{"ownerReferences":null}}`), metav1.PatchOptions{})
+		m.must(err)
+	}
+	m.collectWitness()
+	m.spec.Schedule = Schedule{Deleting: true}
+	m.comesTo(ReasonKept)
+	m.deleteJobs()
+	m.comesTo(ReasonKept) // a stale cache still has the object
 }
 
 func TestDeletionGoesOnIfAnApplyHasFollowedTheDeletedJob(t *testing.T) {
