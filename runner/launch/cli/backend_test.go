@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/internal/test/jobtest"
 )
 
 func TestBackendConfigAsForInit(t *testing.T) {
@@ -33,4 +34,29 @@ func TestBackendConfigAsForInit(t *testing.T) {
 	term.says(term.err, `TF_WORKSPACE selects the workspace "blue"`)
 	term.must(0, term.args("plan", "--dry-run", "--backend-config", file, "--workspace", "blue")...)
 	term.says(term.out, "--workspace=blue\n")
+}
+
+func TestShellsWorkspaceDoesNotChooseAState(t *testing.T) {
+	term := setUp(t)
+	apply := func(code int, workspace string, more ...string) {
+		t.Helper()
+		t.Setenv("TF_WORKSPACE", workspace)
+		term.must(code, term.args("apply", append(more, "--dry-run")...)...)
+	}
+	for _, workspace := range []string{"prod", ""} { // a colleague without the variable changes nothing
+		t.Setenv("TF_WORKSPACE", workspace)
+		term.applies("--image one -f "+term.dir, jobtest.Succeeded)
+	}
+	apply(0, "prod")
+	apply(2, "default")
+	apply(2, "stage")
+	term.says(term.err, `is "stage", and was "prod"`)
+	apply(0, "stage", "--approve", "p3:"+strings.Repeat("0", 64))
+	term.must(0, term.args("destroy", "--dry-run")...)
+
+	term.write("name.tf", "locals { name = terraform.workspace }")
+	apply(2, "prod")
+	term.says(term.err, "--workspace default")
+	apply(0, "prod", "--workspace", "default")
+	apply(0, "")
 }

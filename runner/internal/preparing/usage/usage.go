@@ -54,6 +54,8 @@ type Usage struct {
 	Splits bool
 	// Archives is true if the configuration has an archive_file, which packs files with their permissions.
 	Archives bool
+	// Workspace is true if the configuration uses terraform.workspace.
+	Workspace bool
 	// Programs is true if the configuration starts a program, which may read any file.
 	Programs bool
 	// Remote is true if the configuration calls a module that is not on this machine. That module is not examined, and
