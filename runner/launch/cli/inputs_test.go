@@ -76,7 +76,7 @@ func TestPrivateFileStopsOnlyAnApplyAndItsPlan(t *testing.T) {
 	}
 	term.must(0, term.args("apply", "--dry-run", "--var-file", values, "--include", private)...)
 	term.must(0, term.args("plan", "--dry-run", "--destroy")...)
-	term.must(0, term.args("destroy", "--dry-run")...)
+	term.must(0, term.args("destroy", "--detach")...)
 }
 
 func TestCloudBlockIsRefusedBeforeTheUpload(t *testing.T) {
