@@ -73,6 +73,21 @@ output "length" { value = length(var.password) }`)
 	s.launch(0, "apply -f DIR", "length = 0")
 }
 
+func TestVariableInTheSecretIsNotDropped(t *testing.T) {
+	for _, root := range []string{"-f", "--module"} {
+		s := newSite(t, tools.AnyRuntime(t), `
+variable "size" { default = 1 }
+resource "terraform_data" "a" { count = var.size }`)
+		s.secret("values", "TF_VAR_size", "2")
+		apply := "apply --image stock --env-from-secret values " + root + " DIR"
+		s.launch(2, apply, "TF_VAR_size is set", "--pass-env")
+		s.launch(0, apply+" --pass-env TF_VAR_size", "2 added")
+		s.env = append(s.env, "TF_ENCRYPTION=# added later")
+		s.launch(2, apply, "TF_ENCRYPTION is set")
+		s.launch(0, "destroy", "2 destroyed")
+	}
+}
+
 func TestModuleDoesWithoutAPassedVariable(t *testing.T) {
 	s := newSite(t, tools.AnyRuntime(t), `variable "optional" { default = "" }`)
 	s.secret("values", "TF_VAR_optional", "set")
