@@ -74,17 +74,20 @@ output "length" { value = length(var.password) }`)
 }
 
 func TestVariableInTheSecretIsNotDropped(t *testing.T) {
+	t.Parallel()
 	for _, root := range []string{"-f", "--module"} {
-		s := newSite(t, tools.AnyRuntime(t), `
+		t.Run(root, func(t *testing.T) {
+			s := newSite(t, tools.AnyRuntime(t), `
 variable "size" { default = 1 }
 resource "terraform_data" "a" { count = var.size }`)
-		s.secret("values", "TF_VAR_size", "2")
-		apply := "apply --image stock --env-from-secret values " + root + " DIR"
-		s.launch(2, apply, "TF_VAR_size is set", "--pass-env")
-		s.launch(0, apply+" --pass-env TF_VAR_size", "2 added")
-		s.env = append(s.env, "TF_ENCRYPTION=# added later")
-		s.launch(2, apply, "TF_ENCRYPTION is set")
-		s.launch(0, "destroy", "2 destroyed")
+			s.secret("values", "TF_VAR_size", "2")
+			apply := "apply --image stock --env-from-secret values " + root + " DIR"
+			s.launch(2, apply, "TF_VAR_size is set", "--pass-env")
+			s.launch(0, apply+" --pass-env TF_VAR_size", "2 added")
+			s.env = append(s.env, "TF_ENCRYPTION=# added later")
+			s.launch(2, apply, "TF_ENCRYPTION is set")
+			s.launch(0, "destroy", "2 destroyed")
+		})
 	}
 }
 
