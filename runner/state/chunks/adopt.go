@@ -34,9 +34,6 @@ type Adoption struct {
 	// LockIsStale is true if the holder of the lock is known to be dead (lock.Stale). The lock
 	// Lease is then adopted although it is held.
 	LockIsStale bool
-	// Relabel makes the adoption replace labels that have another value than the backend looks for.
-	// Missing labels are always added.
-	Relabel bool
 	// Disown removes the object's owner reference instead, so that the state outlives it.
 	Disown bool
 	// Lock is the lock Lease if the caller has just read it, which saves a request. It may be nil.

@@ -44,8 +44,6 @@ type Deletion struct {
 	// EmptyVersion is the [Set.Version] of an encrypted state that is known to have no resources,
 	// because a destroy found none in it.
 	EmptyVersion string
-	// AlthoughLocked deletes the state even if its lock is held.
-	AlthoughLocked bool
 	// AlthoughResources deletes the state even if it has resources or cannot be read.
 	AlthoughResources bool
 }
@@ -153,8 +151,8 @@ func (d Deletion) check(set *Set, leases []*coordinationv1.Lease) error {
 		case !l.Held() || slices.Contains(d.Jobs, l.Holder):
 		case lease.Name != naming.LockLease(naming.Suffix(d.Object)):
 			return fmt.Errorf("%w: %s is held by %s: wait until it has ended", ErrLeased, lease.Name, l.Holder)
-		case !d.AlthoughLocked && l.ID() != d.StaleLock:
-			return fmt.Errorf("%w: %s: release it first, or delete the state although it is locked", ErrLocked, l.Info)
+		case l.ID() != d.StaleLock:
+			return fmt.Errorf("%w: %s: release it first", ErrLocked, l.Info)
 		}
 	}
 	all := set.all()

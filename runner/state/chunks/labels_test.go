@@ -27,7 +27,7 @@ func TestChangedLabels(t *testing.T) {
 		change   func(labels map[string]string)
 		label    string // named in the error
 		readable bool   // the library still finds it
-		relabel  bool   // a label has another value, which may only be replaced on request
+		relabel  bool   // a label has another value, which only a person may replace
 	}
 	tests := map[string]changed{
 		"owner renamed": {
@@ -52,11 +52,12 @@ func TestChangedLabels(t *testing.T) {
 		pulled := m.Must(t, "state", "pull")
 		for name, tt := range tests {
 			t.Run(name, func(t *testing.T) {
+				right := c.Secret(t, 0).Labels
 				c.Change(t, 0, func(s *corev1.Secret) { tt.change(s.Labels) })
 				before := c.Secret(t, 0)
 				c.wantSelected(t, 0)
 				c.wantRefused(t, tt.label, tt.readable)
-				c.adoptLabelled(t, tt.label, tt.relabel)
+				c.adoptLabelled(t, tt.label, right[tt.label], tt.relabel)
 				c.wantSelected(t, 1)
 				if after := c.Secret(t, 0); after.UID != before.UID || !cmp.Equal(after.Data, before.Data) {
 					t.Error("the Secret was made anew")
@@ -85,15 +86,15 @@ func (c cluster) wantRefused(t *testing.T, label string, readable bool) {
 	}
 }
 
-// adoptLabelled adopts the state, which adds missing labels. With relabel, it also replaces wrong
-// ones.
-func (c cluster) adoptLabelled(t *testing.T, label string, relabel bool) {
+// adoptLabelled adopts the state, which adds missing labels. With relabel, that is refused until the label has its
+// value again.
+func (c cluster) adoptLabelled(t *testing.T, label, value string, relabel bool) {
 	t.Helper()
 	want := chunks.Adoption{Owner: owner("1")}
 	if relabel {
 		_, err := c.api.Adopt(t.Context(), c.gather(t), want)
 		wantLabel(t, err, naming.StateSecret(c.Suffix, 0), label)
-		want.Relabel = true
+		c.Change(t, 0, func(s *corev1.Secret) { s.Labels[label] = value })
 	}
 	if _, err := c.api.Adopt(t.Context(), c.gather(t), want); err != nil {
 		t.Fatal(err)

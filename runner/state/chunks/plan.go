@@ -21,8 +21,7 @@ type plan struct {
 	want     Adoption
 }
 
-// newPlan returns an error if the owner is incomplete or, unless want.Relabel is set, if labels
-// have other values.
+// newPlan returns an error if the owner is incomplete, or if labels have other values.
 func newPlan(set *Set, want Adoption) (plan, error) {
 	if o := want.Owner; o.APIVersion == "" || o.Kind == "" || o.Name == "" || o.UID == "" {
 		return plan{}, fmt.Errorf("the owner %+v is incomplete", o)
@@ -36,9 +35,6 @@ func newPlan(set *Set, want Adoption) (plan, error) {
 	}
 	suffix := naming.Suffix(set.Object)
 	p := plan{suffix: suffix, base: naming.StateSecret(suffix, 0), selector: selector, want: want}
-	if want.Relabel {
-		return p, nil
-	}
 	return p, set.checkValues()
 }
 
@@ -86,12 +82,12 @@ func (p plan) sameObject(r metav1.OwnerReference) bool {
 	return err == nil && theirs.Group == ours.Group && r.Kind == p.want.Owner.Kind && r.Name == p.want.Owner.Name
 }
 
-// labels returns the labels that have to be set.
+// labels returns the labels that are missing.
 func (p plan) labels(have map[string]string) map[string]string {
 	set := maps.Clone(p.selector)
-	maps.DeleteFunc(set, func(key, value string) bool {
-		got, ok := have[key]
-		return ok && (got == value || !p.want.Relabel)
+	maps.DeleteFunc(set, func(key, _ string) bool {
+		_, ok := have[key]
+		return ok
 	})
 	return set
 }
