@@ -2,8 +2,6 @@ package launch
 
 import (
 	"context"
-
-	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
 // repair adds an owner reference to the object to each Secret of the state that lacks one. If the state is to outlive
@@ -13,7 +11,7 @@ func (p *pass) repair(ctx context.Context) error {
 	if postponed || err != nil {
 		return err
 	}
-	e, err := p.Clients.chunks().Repair(ctx, p.set, p.seen.adoption(p.ref), chunks.Pass{})
+	e, err := p.Clients.chunks().Repair(ctx, p.set, p.seen.adoption(p.ref))
 	if err != nil {
 		return err
 	}

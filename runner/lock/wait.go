@@ -9,13 +9,6 @@ import (
 	"github.com/cenkalti/backoff/v4"
 )
 
-// Poll says how often [WaitFree] reads the lock. The first pause is First; each one is longer than
-// the last, up to Max, and all vary at random by up to 20 %. Zero values mean one second and five
-// seconds.
-type Poll struct {
-	First, Max time.Duration
-}
-
 // Wait is the outcome of [WaitFree].
 type Wait struct {
 	Waited time.Duration
@@ -28,7 +21,7 @@ type Wait struct {
 //
 // If ctx ends first, the error wraps that of ctx and names the holder, or says why the last read
 // failed.
-func WaitFree(ctx context.Context, leases Getter, name string, poll Poll) (Wait, error) {
+func WaitFree(ctx context.Context, leases Getter, name string) (Wait, error) {
 	start := time.Now()
 	var w Wait
 	var reason error // the last holder or read error; a read that ctx has interrupted does not replace it
@@ -46,7 +39,13 @@ func WaitFree(ctx context.Context, leases Getter, name string, poll Poll) (Wait,
 		}
 		return err
 	}
-	err := backoff.Retry(look, backoff.WithContext(poll.policy(), ctx))
+	pauses := backoff.NewExponentialBackOff(
+		backoff.WithInitialInterval(time.Second),
+		backoff.WithMaxInterval(5*time.Second),
+		backoff.WithRandomizationFactor(0.2),
+		backoff.WithMaxElapsedTime(0), // only ctx ends the wait
+	)
+	err := backoff.Retry(look, backoff.WithContext(pauses, ctx))
 	w.Waited = time.Since(start)
 	switch {
 	case err == nil:
@@ -55,20 +54,4 @@ func WaitFree(ctx context.Context, leases Getter, name string, poll Poll) (Wait,
 		return w, fmt.Errorf("wait for lock %s: %w: %w", name, ctx.Err(), reason)
 	}
 	return w, fmt.Errorf("wait for lock %s: %w", name, err)
-}
-
-func (p Poll) policy() backoff.BackOff {
-	first, limit := p.First, p.Max
-	if first <= 0 {
-		first = time.Second
-	}
-	if limit <= 0 {
-		limit = 5 * time.Second
-	}
-	return backoff.NewExponentialBackOff(
-		backoff.WithInitialInterval(first),
-		backoff.WithMaxInterval(limit),
-		backoff.WithRandomizationFactor(0.2),
-		backoff.WithMaxElapsedTime(0), // only ctx ends the wait
-	)
 }

@@ -39,7 +39,7 @@ func TestWaitFree(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				a := &api{lease: held(lockID, podName), before: test.before}
-				got := must[lock.Wait](t)(lock.WaitFree(t.Context(), a, leaseName, lock.Poll{}))
+				got := must[lock.Wait](t)(lock.WaitFree(t.Context(), a, leaseName))
 				if got.Holder.ID != test.holder {
 					t.Errorf("holder %q, want %q", got.Holder.ID, test.holder)
 				}
@@ -75,7 +75,7 @@ func TestWaitFreePollsEverMoreSlowly(t *testing.T) {
 		}}
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 		defer cancel()
-		if _, err := lock.WaitFree(ctx, a, leaseName, lock.Poll{}); err == nil {
+		if _, err := lock.WaitFree(ctx, a, leaseName); err == nil {
 			t.Fatal("a lock that is held became free")
 		}
 		if first := looks[1] - looks[0]; first < 800*time.Millisecond || first > 1200*time.Millisecond {
@@ -122,7 +122,7 @@ func TestWaitFreeGivesUp(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 				defer cancel()
 				a := &cutShort{api{lease: held(lockID, podName), before: test.before}}
-				got, err := lock.WaitFree(ctx, a, leaseName, lock.Poll{})
+				got, err := lock.WaitFree(ctx, a, leaseName)
 				if !errors.Is(err, test.is) || !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), test.text) {
 					t.Errorf("error %v, want %q in it", err, test.text)
 				}
@@ -148,7 +148,7 @@ func (c *cutShort) Get(ctx context.Context, name string, opts metav1.GetOptions)
 
 func TestWaitFreeEndsWhenForbidden(t *testing.T) {
 	a := &api{lease: held(lockID, podName), before: func(verb string, _ *api) error { return forbidden(verb) }}
-	_, err := lock.WaitFree(t.Context(), a, leaseName, lock.Poll{})
+	_, err := lock.WaitFree(t.Context(), a, leaseName)
 	if !apierrors.IsForbidden(err) || len(a.requests) != 1 || strings.Contains(err.Error(), "%!") {
 		t.Errorf("error %v after %v", err, a.requests)
 	}
@@ -158,7 +158,7 @@ func TestWaitFreeEndsWhenForbidden(t *testing.T) {
 		}
 		return nil
 	}}
-	got, err := lock.WaitFree(t.Context(), a, leaseName, lock.Poll{First: time.Millisecond})
+	got, err := lock.WaitFree(t.Context(), a, leaseName)
 	if !apierrors.IsForbidden(err) || got.Holder.ID != lockID {
 		t.Errorf("error %v, holder %q, want the last that was seen", err, got.Holder.ID)
 	}
@@ -168,22 +168,22 @@ func TestWaitFreeEndsWhenForbidden(t *testing.T) {
 func TestWaitFreeAfterTheEnd(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err := lock.WaitFree(ctx, &cutShort{api{lease: held(lockID, podName)}}, leaseName, lock.Poll{})
+	_, err := lock.WaitFree(ctx, &cutShort{api{lease: held(lockID, podName)}}, leaseName)
 	if !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "%!") {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestWaitFreePollsAsTold(t *testing.T) {
+func TestWaitFreePollsEveryFewSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := &api{lease: held(lockID, podName)}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if _, err := lock.WaitFree(ctx, a, leaseName, lock.Poll{First: 10 * time.Millisecond, Max: 100 * time.Millisecond}); err == nil {
+		if _, err := lock.WaitFree(ctx, a, leaseName); err == nil {
 			t.Fatal("a lock that is held became free")
 		}
-		if n := len(a.requests); n < 500 || n > 1000 {
-			t.Errorf("%d looks in a minute, want one about every 100 ms", n)
+		if n := len(a.requests); n < 10 || n > 20 {
+			t.Errorf("%d looks in a minute, want one about every five seconds", n)
 		}
 	})
 }

@@ -304,12 +304,7 @@ func TestRepair(t *testing.T) {
 	c.Change(t, 1, func(s *corev1.Secret) { s.OwnerReferences = nil })                                     // recreated by a refresh
 	c.Change(t, 2, func(s *corev1.Secret) { s.OwnerReferences = []metav1.OwnerReference{reference("0")} }) // restored from an old copy
 	want.InputsHash = "h2:bb"
-	for _, pass := range []chunks.Pass{{Paused: true}, {JobRuns: true}} {
-		if e, err := c.api.Repair(t.Context(), c.gather(t), want, pass); e != nil || err != nil {
-			t.Errorf("in pass %+v: %v, %v", pass, e, err)
-		}
-	}
-	e, err := c.api.Repair(t.Context(), c.gather(t), want, chunks.Pass{})
+	e, err := c.api.Repair(t.Context(), c.gather(t), want)
 	if err != nil || e == nil {
 		t.Fatalf("got %v, %v, want an event", e, err)
 	}
@@ -321,7 +316,7 @@ func TestRepair(t *testing.T) {
 	if got := c.Secret(t, 0).Annotations[state.AnnotationInputsHash]; got != "h2:aa" {
 		t.Errorf("hash %q: a repair changes none", got)
 	}
-	if e, err := c.api.Repair(t.Context(), c.gather(t), want, chunks.Pass{}); e != nil || err != nil {
+	if e, err := c.api.Repair(t.Context(), c.gather(t), want); e != nil || err != nil {
 		t.Errorf("again: %v, %v", e, err)
 	}
 }

@@ -24,7 +24,7 @@ func TestRole(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Change(t, 1, func(s *corev1.Secret) { s.OwnerReferences, s.Labels = nil, nil })
-	if e, err := c.api.Repair(t.Context(), c.gather(t), chunks.Adoption{Owner: owner("1")}, chunks.Pass{}); e == nil || err != nil {
+	if e, err := c.api.Repair(t.Context(), c.gather(t), chunks.Adoption{Owner: owner("1")}); e == nil || err != nil {
 		t.Errorf("repair: %v, %v", e, err)
 	}
 	c.wantOwners(t, reference("1"))
