@@ -8,6 +8,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/files/hclfile"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/root"
 )
 
 // A runtime evaluates some variables early, before it opens the state: those in the backend block, in the settings of
@@ -22,27 +23,39 @@ var (
 
 // checkEarly returns an error if a runtime may evaluate a variable of the command line early.
 func (r *Root) checkEarly() error {
-	given := r.givenNames()
-	if len(given) == 0 {
-		return nil
-	}
-	early := earlyReferences(r.dir.Root, Getenv(r.Environ, "TF_ENCRYPTION"))
-	// The value of a called module's variable may come from any of the root module's.
-	mayBeAny := false
-	for call, dir := range r.tree {
-		mayBeAny = mayBeAny || call != "" && len(earlyReferences(dir, "")) > 0
-	}
-	for _, name := range given {
-		if mayBeAny || slices.Contains(early, "var."+name) {
-			return fmt.Errorf("the runtime may need the variable %s before it opens the state: give that as TF_VAR_%[1]s, and not on the command line", name)
-		}
+	if name := r.firstEarly(r.arguments); name != "" {
+		return fmt.Errorf("the runtime may need the variable %s before it opens the state: give that as TF_VAR_%[1]s, and not on the command line", name)
 	}
 	return nil
 }
 
+// firstEarly returns a variable of these files that a runtime may evaluate early, or "". See [earlyReferences] for also.
+func (r *Root) firstEarly(files []root.VarFile, also ...string) string {
+	if len(files) == 0 {
+		return ""
+	}
+	var given root.Inputs
+	for _, file := range files {
+		_ = given.Add(file) // readVariables has checked it
+	}
+	early := earlyReferences(r.dir.Root, Getenv(r.Environ, "TF_ENCRYPTION"), also...)
+	// The value of a called module's variable may come from any of the root module's.
+	mayBeAny := false
+	for call, dir := range r.tree {
+		mayBeAny = mayBeAny || call != "" && len(earlyReferences(dir, "", also...)) > 0
+	}
+	for _, name := range given.Names() {
+		if mayBeAny || slices.Contains(early, "var."+name) {
+			return name
+		}
+	}
+	return ""
+}
+
 // earlyReferences returns the variables and locals that the module in dir evaluates early, such as var.key. It also
-// counts the references in the text more. In a file that it cannot take apart, it counts them all.
-func earlyReferences(dir, more string) (found []string) {
+// counts the references in the text more, and in the arguments that also names, as in "provider for_each". In a file that
+// it cannot take apart, it counts them all.
+func earlyReferences(dir, more string, also ...string) (found []string) {
 	texts, locals := []string{more}, map[string]string{}
 	for _, path := range configFiles(dir) {
 		source, _ := hclfile.Read(path) // the runtime reports a file that cannot be read
@@ -66,6 +79,10 @@ func earlyReferences(dir, more string) (found []string) {
 					texts = append(texts, text)
 				case "variable const":
 					texts = append(texts, "var."+append(block.Labels, "")[0])
+				default:
+					if slices.Contains(also, block.Type+" "+name) {
+						texts = append(texts, text)
+					}
 				}
 			}
 		}

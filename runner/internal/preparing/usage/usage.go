@@ -32,6 +32,8 @@ type Read struct {
 	Glob string
 	// Excludes has patterns like Glob for the files and directories that a listing skips.
 	Excludes []string
+	// Guessed is true if only a part of Glob is known, so that it may match more than the listing finds.
+	Guessed bool
 	// Silent is true if a missing file gives another result instead of an error.
 	Silent bool
 	// Fixed is true if the configuration has Path as an absolute path, which means another place in a Job.
@@ -288,7 +290,7 @@ func (s *scope) addPartlyKnown(read Read, start, end string) {
 	if !read.Fixed && strings.HasPrefix(s.root, strings.TrimSuffix(read.Path, "/")+string(filepath.Separator)) {
 		read.Path = ""
 	}
-	read.Glob = "*" + end
+	read.Glob, read.Guessed = "*"+end, true
 	if read.Path != "" { // the unknown part may have slashes
 		read.Glob = start + "{,*/**/}" + read.Glob
 	}

@@ -36,7 +36,7 @@ func (d *Dir) deletable() (found []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	paths = append(paths, d.Tree(), d.GitLogin(), d.Selected(), d.Offered(),
+	paths = append(paths, d.Tree(), d.GitLogin(), d.Variables(), d.Selected(), d.Offered(),
 		d.scratch(), d.Removed(), d.Plan(), planjson.Beside(d.Plan()), d.Restore(), d.CLIConfig(), d.BackendFile())
 	for _, path := range paths {
 		_, err := os.Lstat(path)
