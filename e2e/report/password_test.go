@@ -17,8 +17,8 @@ import (
 func TestFailureHidesAGeneratedPassword(t *testing.T) {
 	t.Parallel()
 	for name, row := range map[string]struct{ resource, shown string }{
-		"a provisioner": {`resource "terraform_data" "a" {
-  provisioner "local-exec" { command = "echo ${random_password.p.result}; exit 3" }
+		"a provisioner with a part of it": {`resource "terraform_data" "a" {
+  provisioner "local-exec" { command = "echo ${substr(random_password.p.result, 0, 8)}; exit 3" }
 }`, "exit status 3"},
 		"a provider": {`resource "local_file" "a" {
   filename = "/dev/null/${random_password.p.result}/a"
