@@ -41,6 +41,8 @@ func (f Facts) remedies(w Words) (parts []Part) {
 			parts = append(parts, say("Give the "+o.Attribute+" of "+o.Address+" another value in the root, or set it by hand."))
 		case cause.Action:
 			parts = append(parts, say("Check what "+o.Address+" has done, and finish it by hand. Then dismiss it:", dismiss).as(Choice))
+		case cause.HalfSent:
+			parts = append(parts, say("Raise the version of the write-only argument in "+o.Address+" too. Or let its secret differ from the others:", dismiss).as(Choice))
 		case cause.StaleSecret:
 			parts = append(parts, say("Only a replacement gives "+o.Address+" the new "+o.Attribute+"."))
 		}

@@ -46,9 +46,11 @@ const (
 	// the object's Attribute keeps an old secret, while Source generates a new one
 	StaleSecret Kind = "stale-secret"
 	Action      Kind = "action" // a Terraform action was not seen to succeed, and no plan invokes it again
+	// the object has a generated secret of an earlier run, which the objects that share it would not get
+	HalfSent Kind = "half-sent"
 )
 
-var kinds = []Kind{Question, LostSecret, HalfMade, HelmPending, Busy, Deleting, Stuck, RanOnce, Unconfirmed, Unsent, StaleSecret, Action}
+var kinds = []Kind{Question, LostSecret, HalfMade, HelmPending, Busy, Deleting, Stuck, RanOnce, Unconfirmed, Unsent, StaleSecret, Action, HalfSent}
 
 // Object is a resource instance or a Terraform action that has stopped a run.
 type Object struct {

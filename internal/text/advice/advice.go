@@ -42,6 +42,8 @@ func Describe(o cause.Object) string {
 		return "the new " + o.Attribute + " of " + o.Address + " may never have been sent"
 	case cause.StaleSecret:
 		return o.Address + " keeps its old " + o.Attribute + ", although " + o.Source + " is made again"
+	case cause.HalfSent:
+		return o.Address + " has a generated secret that the resources which share it have not got"
 	case cause.Action:
 		return o.Address + " was interrupted or has failed, and no plan invokes it again"
 	}
