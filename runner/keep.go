@@ -95,6 +95,8 @@ func (s *setup) chooseBackup() error {
 		s.request.Backup = operation.BackUpToFolder(o.RescueDir)
 	case s.canAttach():
 		s.request.Backup = operation.BackUpToJob(s.place.Cluster.Attachments(o.JobName, o.JobUID), o.JobName, s.steps.Stop)
+	case s.place.IsOwnBackend():
+		return failure.Usagef("exec backs up the state before it edits it, and --backed-up does not count for the root's own backend: name a directory with --rescue-dir")
 	default:
 		return failure.Usagef("exec backs up the state before it edits it: name a directory for that with --rescue-dir, or add --backed-up if you have a backup")
 	}

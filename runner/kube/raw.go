@@ -3,13 +3,13 @@ package kube
 import (
 	"context"
 	"encoding/json"
-	"net/http"
 )
 
 // GetRaw returns the JSON of an object for which this package has no type, such as a pod. path is that of
-// the API group and version, such as /api/v1, and plural names the resource.
+// the API group and version, such as /api/v1, and plural names the resource. The namespace is empty for a kind
+// that has none.
 func (c *Client) GetRaw(ctx context.Context, path, plural, namespace, name string) ([]byte, error) {
-	request := newResource[rawObject](c, path, plural, namespace).request(http.MethodGet, nil)
+	request := c.rest.Get().AbsPath(path).NamespaceIfScoped(namespace, namespace != "").Resource(plural)
 	found, err := getNamed[rawObject](ctx, c, request, name)
 	if err != nil {
 		return nil, err

@@ -72,6 +72,7 @@ func (p *Project) Hints(defaultResult bool) failure.Hints {
 		Runtime:    "install tofu or terraform, or name it with --bin",
 		Unread:     saves,
 		NoDiff:     "--keep-diff=false",
+		IsLocal:    true,
 		DeadHolder: failure.ForceUnlock,
 		DiskFull:   failure.OtherWorkdir,
 		LeftLock:   func(string) string { return "the next run of this module releases it" },

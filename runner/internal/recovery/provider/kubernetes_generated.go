@@ -3,6 +3,9 @@ package provider
 import (
 	"slices"
 	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
 // KubeFieldManager is the field manager that the kubernetes provider uses for its typed resources, which are all but
@@ -29,6 +32,17 @@ var kubeKinds = map[string]string{
 
 // Collection is where an API server lists the objects of a kind.
 type Collection struct{ APIVersion, Kind, Namespace string }
+
+// Resource returns the URL path of the kind's API group and version, such as /apis/apps/v1, and the kind's plural name,
+// such as deployments.
+func (c Collection) Resource() (path, plural string) {
+	path = "/apis/" + c.APIVersion
+	if c.APIVersion == "v1" {
+		path = "/api/v1"
+	}
+	resource, _ := meta.UnsafeGuessKindToResource(schema.GroupVersionKind{Kind: c.Kind}) // right for all of kubeKinds
+	return path, resource.Resource
+}
 
 // GeneratedName returns the generate_name prefix of a planned Kubernetes object, and the collection in which to search
 // for the object. The prefix is "" if a search would prove nothing: the kind or the namespace is unknown, or the

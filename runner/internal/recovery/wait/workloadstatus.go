@@ -16,10 +16,6 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 )
 
-// GetObject returns the JSON of a Kubernetes object, from the cluster that stores the state. That is not necessarily
-// the cluster or the account that the provider uses.
-type GetObject func(ctx context.Context, path, plural, namespace, name string) ([]byte, error)
-
 // lookAtWorkloads reads the status of each workload that is not yet known to be ready or failed.
 func (w *Waiter) lookAtWorkloads(ctx context.Context, workloads []*workload) (Look, error) {
 	open := slices.DeleteFunc(slices.Clone(workloads), func(load *workload) bool { return !load.isOpen() })
@@ -58,7 +54,7 @@ func (w *Waiter) askProvider(ctx context.Context, workloads []*workload) (map[st
 func (w *Waiter) askOwnCluster(ctx context.Context, load *workload) provider.Status {
 	ctx, cancel := timeout.BeforeStep(ctx, w.Steps.Stop)
 	defer cancel()
-	path, plural := load.wait.Resource()
+	path, plural := provider.CollectionOf(load.Type, load.Before).Resource()
 	data, err := w.GetObject(ctx, path, plural, load.Before["metadata.0.namespace"], load.Before["metadata.0.name"])
 	var live object.Attributes
 	if err == nil {

@@ -17,6 +17,8 @@ type Hints struct {
 	Init    string // the advice if init rejects the configuration
 	Unread  string // the advice if a state that could not be saved cannot be read either
 	NoDiff  string // the flag with which an apply does not plan separately for its diff
+	// IsLocal is true for a run that no launcher can repeat, so that a state command needs the runner itself.
+	IsLocal bool
 	// DeadHolder says how to release a lock whose holder is dead.
 	DeadHolder string
 	// DiskFull is the advice if the disk of the working directory is full.
@@ -47,6 +49,9 @@ func (h Hints) Explain() string { return h.Either("captf doctor STACK", h.Recove
 // address, the command has a placeholder, and the text says where to find the real one.
 func (h Hints) StateCommand(verb, at string, mask func(string) string) string {
 	start := "`" + h.Either("captf launch exec STACK --", h.Program) + " " + verb
+	if h.IsLocal {
+		start = "this command with `--op exec -- " + verb
+	}
 	if mask(at) != at {
 		return start + " ADDRESS` (the address is masked here: see `" + h.Explain() + "`)"
 	}

@@ -1,0 +1,5 @@
+//go:build !unix
+
+package journal
+
+func keepOwner(string, string) {}
