@@ -13,6 +13,7 @@ import (
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -181,4 +182,29 @@ func TestReadOnlyLocalState(t *testing.T) {
 	if o.Code != result.ExitUsage {
 		t.Errorf("exit %d, want %d", o.Code, result.ExitUsage)
 	}
+}
+
+func TestProvisionerThatFillsTheDiskAndSucceeds(t *testing.T) {
+	t.Parallel()
+	f, d := onSmallDisk(t, tools.EitherRuntime(t)[0])
+	filler, runs := filepath.Join(d.Dir, "filler"), filepath.Join(t.TempDir(), "runs")
+	goOn := filepath.Join(t.TempDir(), "go")
+	f.Write(t, "fill.tf", `resource "terraform_data" "fill" {
+  depends_on = [probe_file.second]
+  provisioner "local-exec" { command = "echo once >>`+runs+`; until [ -e `+goOn+` ]; do sleep 0.1; done; dd if=/dev/zero of=`+filler+` bs=4k; true" }
+}`)
+	l := f.Start(t, "apply", defaultResult)
+	l.Await(t, "the journal rests in the provisioner", func() bool {
+		j, _ := (&journal.Handle{Store: journal.File(filepath.Join(f.Dir, ".captf", "config.journal"))}).Read(t.Context())
+		return harness.Exists(runs) && harness.RestsAt(j, "terraform_data.fill")
+	})
+	harness.Overwrite(t, goOn, "")
+	if o := resultOf(t, f, l.Finish(t)); o.Code != result.ExitPerson {
+		t.Fatalf("want a full disk\n%s", o)
+	}
+	harness.Remove(t, filler)
+	if o := resultOf(t, f, f.Run(t, "apply", defaultResult)); o.Code != 0 || strings.Contains(o.Stderr, "WARN") && strings.Contains(o.Stderr, "terraform_data.fill") {
+		t.Errorf("want that the next apply only saves the state\n%s", o)
+	}
+	harness.WantFile(t, runs, "once\n")
 }

@@ -46,13 +46,14 @@ resource "terraform_data" "a" {
 	if o.Code != result.ExitRetry || !strings.Contains(o.LastLine(), "; action.local_command.slow has not ended") {
 		t.Fatalf("want an interruption that names only the slow action\n%s", o)
 	}
-	s.Must(t, result.ExitPerson, "apply", append(approved, "--keep-asking")...)
-	for _, flags := range [][]string{{"--keep-asking"}, nil} {
-		if o := s.Must(t, result.ExitPerson, "apply", flags...); !strings.Contains(o.LastLine(), ": action.local_command.slow (of terraform_data.a);") {
+	s.Must(t, result.ExitPerson, "apply", approved...)
+	for range 2 {
+		if o = s.Must(t, result.ExitPerson, "apply"); !strings.Contains(o.LastLine(), ": action.local_command.slow (of terraform_data.a);") {
 			t.Errorf("want a question about only the slow action\n%s", o)
 		}
 	}
+	recoverAsTold(t, o, "--kubeconfig", s.kube.Kubeconfig) // the command has the answer
 	if o := s.Must(t, 0, "apply"); *o.Result.Changes != (result.Changes{}) {
-		t.Errorf("want that a run which nobody can answer stops only once, and replaces nothing\n%s", o)
+		t.Errorf("want that the apply replaces nothing\n%s", o)
 	}
 }

@@ -36,15 +36,15 @@ func TestAdviceOfEachQuestionLeadsToTheEnd(t *testing.T) {
 		l.KillPod(t)
 		asks := func(text, op string, flags ...string) {
 			t.Helper()
-			o := s.Must(t, result.ExitPerson, op, append(flags, "--on-unknown=stop")...)
+			o := s.Must(t, result.ExitPerson, op, flags...)
 			harness.CheckText(t, o.Result.Error.Tail, []string{text})
 		}
 
 		asks(advice.Undeclared, "apply", s.nextJob(t, "--var", "n=0")...)
 		asks(advice.ListRights, "recover")
 		s.allowStatus(t)
-		s.Must(t, 0, "recover", "--on-unknown=stop")
-		harness.WantChanges(t, s.Must(t, 0, "apply", "--var", "n=0", "--on-unknown=stop"), result.Changes{Destroy: 1})
+		s.Must(t, 0, "recover")
+		harness.WantChanges(t, s.Must(t, 0, "apply", "--var", "n=0"), result.Changes{Destroy: 1})
 		s.wantConverged(t, 0)
 	})
 }

@@ -24,7 +24,10 @@ resource "probe_file" "many" {
 	l.Await(t, "half of the files exist", func() bool { return len(made()) >= 300 })
 	l.KillPod(t)
 	exist := made()
-	o := f.Must(t, 0, "destroy", "--force-unlock", f.Backend.Holder(t), "--rescue-dir", t.TempDir())
+	// The provider cannot search, so the destroy asks about the creates that may have begun.
+	o := f.Must(t, result.ExitPerson, "destroy", "--force-unlock", f.Backend.Holder(t), "--rescue-dir", t.TempDir())
+	recoverAsTold(t, o, append(files{Fixture: f}.access(), "--dismiss-unknown")...)
+	f.Must(t, 0, "destroy")
 	if o.Result.Document != "" {
 		o.Read(t, o.Result.Document)
 	}

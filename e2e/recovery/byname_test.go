@@ -62,7 +62,7 @@ func TestCreateBehindASlowSaveIsAdoptedByItsName(t *testing.T) {
 				t.Errorf("want the reason for the missing age\n%s", asked)
 			}
 		}
-		o := s.Must(t, 0, "apply", s.nextJob(t, "--adopt-by-name", "--on-unknown=stop", "--target", "kubernetes_config_map_v1.second")...)
+		o := s.Must(t, 0, "apply", s.nextJob(t, "--adopt-by-name", "--target", "kubernetes_config_map_v1.second")...)
 		wantRecovery(t, o, result.Recovery{Found: 1})
 		harness.CheckText(t, o.Stderr, []string{"only because it has the planned name", "id=" + s.kube.Object.Namespace + "/b-0"})
 		s.wantConverged(t, 2)

@@ -34,7 +34,8 @@ resource "probe_file" "odd" {
 		fixture.Write(t, "m/a_override.tf", `resource "probe_file" "first" { content = values(probe_file.odd)[0].id }`)
 		fixture.Write(t, "main.tf", "variable \"files\" {}\nmodule \"m\" {\n  source = \"./m\"\n  files = var.files\n}")
 		f := heldAt(t, fixture, "module.m."+second).kill(t)
-		wantRecovery(t, f.Must(t, 0, "apply"), result.Recovery{Imported: 2, Unknown: 1})
+		wantRecovery(t, f.dismiss(t, "apply", "module.m."+second), result.Recovery{Imported: 2, Unknown: 1})
+		f.Must(t, 0, "apply")
 		f.wantLedger(t, "create odd", "create first", "create second")
 	})
 }
@@ -46,6 +47,7 @@ func TestDependentOfAFailedImport(t *testing.T) {
 		fixture.Write(t, "gone_override.tf", `resource "probe_file" "first" { content = probe_file.gone.path }`)
 		f := held(t, fixture).kill(t)
 		harness.Remove(t, f.Files+"/gone")
+		f.dismiss(t, "apply", second)
 		o := f.Must(t, result.ExitPerson, "apply")
 		if f.WantState(t, "probe_file.first"); len(o.Result.Error.Resources) != 1 || o.Result.Error.Resources[0].Address != "probe_file.gone" {
 			t.Errorf("want that only probe_file.gone is blamed\n%s", o)
@@ -59,7 +61,7 @@ func TestImportsKeepTheirOrder(t *testing.T) {
 		fixture.Write(t, "base.tf", "resource \"probe_file\" \"base\" { path = \"${var.files}/base\" }\nlocals { base = probe_file.base.id }")
 		fixture.Write(t, "base_override.tf", `resource "probe_file" "first" { content = local.base }`)
 		f := held(t, fixture).kill(t)
-		f.Must(t, result.ExitPerson, "apply", "--on-unknown", "stop")
+		f.dismiss(t, "apply", second)
 		for _, name := range []string{"base.tf", "base_override.tf"} {
 			f.Write(t, name, "")
 		}

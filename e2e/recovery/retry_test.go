@@ -22,7 +22,7 @@ import (
 )
 
 // shippedFlags are those that decide how the Job of deploy/examples/apply.yaml recovers. --stack works only in a pod.
-var shippedFlags = []string{"--checkpoint", "--keep-asking", "--on-unknown=stop"}
+var shippedFlags = []string{"--checkpoint", "--keep-asking"}
 
 // The second day of a seeded root has a create with a provisioner, an update, a delete, and for Terraform an action.
 // This is TestRetriedJobEndsAsTheUndisturbedOneOrAsks of package runner with the real parts. It avoids that test's

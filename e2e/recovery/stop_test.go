@@ -114,11 +114,8 @@ resource "terraform_data" "between" {
 		wantHazard()
 		harness.Overwrite(t, s.Files+"/done", "")
 
-		const warning = `and apply again" resources="kubernetes_secret_v1.first, kubernetes_secret_v1.second"`
-		o := s.Must(t, 0, "apply")
-		if password("first") == password("second") || !strings.Contains(o.Stderr, warning) {
-			t.Errorf("want two passwords, and a warning\n%s", o)
-		}
+		o := s.Must(t, result.ExitPerson, "apply")
+		harness.CheckText(t, o.LastLine(), []string{"in all of kubernetes_secret_v1.first, kubernetes_secret_v1.second,"})
 		o = s.Must(t, 0, "apply", "--var", "revision=2")
 		if password("first") != password("second") || strings.Contains(o.Stderr, "write-only") {
 			t.Errorf("want one password, and no warning\n%s", o)

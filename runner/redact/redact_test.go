@@ -1,6 +1,8 @@
 package redact
 
 import (
+	"crypto/rand"
+	"encoding/base64"
 	"fmt"
 	"strings"
 	"sync"
@@ -107,6 +109,36 @@ func BenchmarkString(b *testing.B) {
 			}
 		})
 	}
+}
+
+// A line of a diff is cut at 1 MiB, and each letter of base64 at its end may start a line of some key.
+func BenchmarkCutLineAmongKeys(b *testing.B) {
+	r := New()
+	for range 20 {
+		var key strings.Builder
+		for range 50 {
+			key.WriteString(randomBase64(64) + "\n")
+		}
+		r.Add(key.String())
+	}
+	line := "value = " + randomBase64(1_200_000) + result.LineCut
+	for b.Loop() {
+		r.String(line)
+	}
+}
+
+func BenchmarkLargeSecret(b *testing.B) {
+	secret := randomBase64(1 << 20)
+	b.ReportAllocs()
+	for b.Loop() {
+		New().Add(secret)
+	}
+}
+
+func randomBase64(size int) string {
+	data := make([]byte, size*3/4)
+	_, _ = rand.Read(data)
+	return base64.StdEncoding.EncodeToString(data)
 }
 
 func TestScriptKeepsOnlyItsShortLines(t *testing.T) {

@@ -186,6 +186,18 @@ func TestAnswersCountBeyondTheErrorsThatAreKept(t *testing.T) {
 	}
 }
 
+func TestEachMissingImportKeepsItsError(t *testing.T) {
+	for detail, want := range map[string]int{"no object exists": 1000, strings.Repeat("long ", 1000): maxDiagnostics} {
+		r := reader{sink: Discard, output: &Output{}}
+		for range 1000 {
+			r.line(fmt.Appendf(nil, `{"@level":"error","@message":"m","type":"diagnostic","diagnostic":{"severity":"error","summary":"Cannot import","detail":%q}}`, detail))
+		}
+		if len(r.output.Errors) != want {
+			t.Errorf("%d errors of %d bytes are kept, want %d", len(r.output.Errors), len(detail), want)
+		}
+	}
+}
+
 // The first two lines are Terraform 1.15.5's, and the third is from a build of its main branch. Each lacks the fields that repeat an address.
 func TestLinesOfAnActionNameItsInvocation(t *testing.T) {
 	const resource, action = `{"addr":"terraform_data.db"}`, `{"addr":"action.local_command.backup"}`
