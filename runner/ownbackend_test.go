@@ -62,3 +62,14 @@ func TestAdviceForABackendBlockKeepsItsState(t *testing.T) {
 		t.Errorf("a local state would not outlive the pod, but the refusal is: %s", message)
 	}
 }
+
+func TestAdviceOfExecForAnOwnBackendLeadsToTheEdit(t *testing.T) {
+	r := newStackRun(t)
+	r.keepOwnBackend()
+	r.options.Op, r.options.Scope.Command, r.options.BackedUp = naming.Exec, []string{"taint", "a.b"}, true
+	if _, message := r.scripted(result.ExitUsage, ""); !strings.Contains(message, "--rescue-dir") || strings.Contains(message, "add --backed-up") {
+		t.Errorf("the refusal is: %s", message)
+	}
+	r.options.RescueDir = t.TempDir()
+	r.scripted(result.ExitDone, "")
+}
