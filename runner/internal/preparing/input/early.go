@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/captf/captf-runner/internal/files/hclfile"
+	"github.com/captf/captf-runner/internal/files/root"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
-	"github.com/captf/captf-runner/runner/root"
 )
 
 // A runtime evaluates some variables early, before it opens the state: those in the backend block, in the settings of

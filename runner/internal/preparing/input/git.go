@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/files/root"
 	"github.com/captf/captf-runner/internal/state/home"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
-	"github.com/captf/captf-runner/runner/root"
 )
 
 // CheckGit returns an error if a module asks git about the repository around the folder original, and the run's copy of

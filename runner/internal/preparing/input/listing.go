@@ -6,11 +6,11 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/captf/captf-runner/internal/files/root"
+	"github.com/captf/captf-runner/internal/files/usage"
 	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
-	"github.com/captf/captf-runner/runner/internal/preparing/usage"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
-	"github.com/captf/captf-runner/runner/root"
 )
 
 // A root module may list or pack its own folder. This file keeps the runner's files out of what it finds.

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/options/planjson"
+	"github.com/captf/captf-runner/internal/runtime"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
@@ -18,7 +19,6 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
-	"github.com/captf/captf-runner/runner/runtime"
 )
 
 // An ephemeral password is new in each run. If an apply ends after it has sent one to the first of two write-only

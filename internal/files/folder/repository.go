@@ -1,0 +1,125 @@
+package folder
+
+import (
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/files/root"
+	"github.com/captf/captf-runner/internal/files/subpath"
+)
+
+const (
+	// maxRepository bounds the compressed files that are taken only because git tracks them. Each stack
+	// keeps a copy of them in etcd.
+	maxRepository = 1 << 20
+	// maxRepositoryUnpacked is the size from which the files are not even compressed, because they cannot fit into
+	// maxRepository.
+	maxRepositoryUnpacked = 32 * maxRepository
+)
+
+// addRepository adds all files that git tracks in the root module's repository. If those are too large, it tries a
+// smaller part: a parent directory that the root module passes to a module which is not on this machine, and which that
+// module may pack into an archive.
+func (t *tree) addRepository() error {
+	if t.workTree == "" {
+		return nil
+	}
+	fits, err := t.addTracked(t.workTree)
+	if fits {
+		t.repository = t.workTree
+		return nil
+	}
+	t.tooLarge = true
+	for _, dir := range slices.Compact(slices.Sorted(slices.Values(t.usage.Handed))) {
+		if err != nil || dir == t.root || !subpath.Contains(dir, t.root) || subpath.Contains(dir, t.workTree) {
+			continue
+		}
+		if fits, err = t.addTracked(dir); fits {
+			t.above = append(t.above, dir)
+			break
+		}
+	}
+	return err
+}
+
+// checkGit refuses a module that asks git about its repository, which the Job does not get.
+func (t *tree) checkGit() error {
+	for _, dir := range slices.Sorted(maps.Keys(t.modules)) {
+		if where := root.AsksGit(dir); where != "" && t.workTree != "" {
+			return fmt.Errorf("%s asks git, but the Job gets no repository: %s", within(t.root, filepath.Join(dir, where)), root.GitAdvice)
+		}
+	}
+	return nil
+}
+
+// addTracked adds all that git tracks in dir, or nothing if that is too much.
+func (t *tree) addTracked(dir string) (fits bool, err error) {
+	more := &tree{entries: map[string]entry{}}
+	for path := range t.tracked {
+		info, err := os.Lstat(path)
+		if err != nil || t.has(path) || !subpath.Contains(dir, path) { // a tracked file may have been deleted
+			continue
+		}
+		excluded, err := t.excludes(path, false)
+		if err != nil {
+			return false, err
+		}
+		switch {
+		case excluded:
+		case info.Mode().IsRegular():
+			more.entries[path] = entry{FileInfo: info}
+		case info.Mode().Type() == fs.ModeSymlink:
+			if target, err := filepath.EvalSymlinks(path); err == nil && subpath.Contains(dir, target) {
+				more.entries[path] = entry{info, target}
+			}
+		}
+	}
+	if more.size() > maxRepositoryUnpacked || len(more.entries) > maxEntries {
+		return false, nil
+	}
+	name := func(path string) string { return within(dir, path) }
+	if more.write(&limited{max: maxRepository}, name) != nil {
+		return false, nil
+	}
+	maps.Copy(t.entries, more.entries)
+	return true, nil
+}
+
+// trackedAround returns the top of the repository in which dir is, and its files and submodules. There are none if git is
+// missing or tracks nothing in dir: the repository may then be an unrelated one, such as a home directory.
+func trackedAround(dir string) (top string, files map[string]bool) {
+	for top = dir; ; top = filepath.Dir(top) {
+		if _, err := os.Lstat(filepath.Join(top, ".git")); err == nil {
+			break
+		}
+		if filepath.Dir(top) == top {
+			return "", nil
+		}
+	}
+	var list []byte
+	// Only the second listing is sure to have a submodule that is not checked out.
+	for _, mode := range []string{"--recurse-submodules", "--cached"} {
+		names, err := exec.Command("git", "-C", top, "-c", "core.fsmonitor=false", "ls-files", "-z", mode).Output()
+		if err != nil {
+			return "", nil
+		}
+		list = append(list, names...)
+	}
+	files = map[string]bool{}
+	related := false
+	for name := range strings.FieldsFuncSeq(string(list), func(r rune) bool { return r == 0 }) {
+		file := filepath.Join(top, name)
+		files[file] = true
+		related = related || subpath.Contains(dir, file)
+	}
+	if !related {
+		return "", nil
+	}
+	return top, files
+}
