@@ -28,7 +28,7 @@ func TestAdjustRefused(t *testing.T) {
 		"owner":                {func(j *batchv1.Job) { j.OwnerReferences = nil }, "owners"},
 		"label":                {func(j *batchv1.Job) { j.Labels[LabelOp] = "plan" }, "labels of the Job"},
 		"all labels":           {func(j *batchv1.Job) { j.Labels = nil }, "labels of the Job"},
-		"annotation":           {func(j *batchv1.Job) { delete(j.Annotations, AnnotationLockVersion) }, "annotations of the Job"},
+		"annotation":           {func(j *batchv1.Job) { delete(j.Annotations, annotationLockVersion) }, "annotations of the Job"},
 		"pod label":            {func(j *batchv1.Job) { delete(j.Spec.Template.Labels, LabelOp) }, "labels of the pod"},
 		"more attempts":        {func(j *batchv1.Job) { j.Spec.BackoffLimit = new(int32(3)) }, "the Job's spec"},
 		"more pods":            {func(j *batchv1.Job) { j.Spec.Parallelism = new(int32(2)) }, "the Job's spec"},

@@ -204,7 +204,7 @@ func TestCopyOfARunningJobHoldsNothing(t *testing.T) {
 	if left := f.leases("captf.io/lease"); len(left) > 0 {
 		t.Errorf("the copy still holds %v", left)
 	}
-	if next := f.getJob(f.start()); next.Annotations[AnnotationForceUnlock] != "id-1" {
+	if next := f.getJob(f.start()); next.Annotations[annotationForceUnlock] != "id-1" {
 		t.Errorf("the next job is not told of the original's lock: %v", next.Annotations)
 	}
 }

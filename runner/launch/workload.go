@@ -73,9 +73,9 @@ func runOf(o naming.Object, job *batchv1.Job) (Run, bool) {
 	}
 	r := Run{
 		Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion, Job: parsed,
-		InputsHash: job.Annotations[AnnotationInputsHash], Tick: job.Annotations[AnnotationTick], Scope: ScopeOf(job),
-		Approval: job.Annotations[AnnotationApproval], ForceUnlock: job.Annotations[AnnotationForceUnlock],
-		LockVersion: job.Annotations[AnnotationLockVersion], StateVersion: job.Annotations[AnnotationStateVersion],
+		InputsHash: job.Annotations[annotationInputsHash], Tick: job.Annotations[AnnotationTick], Scope: ScopeOf(job),
+		Approval: job.Annotations[AnnotationApproval], ForceUnlock: job.Annotations[annotationForceUnlock],
+		LockVersion: job.Annotations[annotationLockVersion], StateVersion: job.Annotations[annotationStateVersion],
 		CreatedAt: job.CreationTimestamp.Time, Owner: ownerOf(job), ByCAPTF: byCAPTF(job),
 	}
 	r.generation, _ = strconv.ParseInt(job.Annotations[annotationGeneration], 10, 64) // 0 without the annotation
