@@ -72,3 +72,27 @@ func TestFolderThatWasRunBefore(t *testing.T) {
 		})
 	}
 }
+
+// Only its serial shows that an encrypted state is the empty one which a plan has left.
+func TestLocalStateBesideAnEncryptedOne(t *testing.T) {
+	for name, row := range map[string]struct {
+		op, lineage  string // the lineage of the local state
+		serial, code int
+		says         string
+	}{
+		"only planned": {"apply", "local", 1, 2, "create everything again"},
+		"applied":      {"apply", "local", 2, 0, "warning: the Job does not use"},
+		"pushed":       {"apply", "l-1", 1, 0, "warning: the Job does not use"},
+		"a destroy":    {"destroy", "local", 1, 0, "warning: the Job does not use"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			term := setUp(t)
+			if err := term.kubelet.WriteState(t.Context(), row.serial, encrypted); err != nil {
+				t.Fatal(err)
+			}
+			term.write("terraform.tfstate", fmt.Sprintf(`{"version":4,"serial":1,"lineage":%q,"resources":[{}]}`, row.lineage))
+			term.must(row.code, term.args(row.op, "--dry-run")...)
+			term.says(term.err, row.says)
+		})
+	}
+}
