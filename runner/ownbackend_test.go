@@ -71,5 +71,5 @@ func TestAdviceOfExecForAnOwnBackendLeadsToTheEdit(t *testing.T) {
 		t.Errorf("the refusal is: %s", message)
 	}
 	r.options.RescueDir = t.TempDir()
-	r.scripted(result.ExitDone, "")
+	r.scripted(result.ExitDone, `state) echo '{"version": 4, "serial": 1, "lineage": "l", "resources": []}'; exit ;;`)
 }

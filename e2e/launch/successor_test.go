@@ -107,8 +107,9 @@ func TestSuccessorOfALostPodKeepsItsCommit(t *testing.T) {
 			repos.Commit("infra", map[string]string{"main.tf": ""})
 			return true
 		})
-		s.launch(0, "apply --image stock --root git::"+url+"/infra?ref=main", "retry 1 of 3", commit)
-		s.wantResources(3)
+		// The new commit declares nothing, so only a Job at the old one can offer an import.
+		s.launch(4, "apply --image stock --root git::"+url+"/infra?ref=main", "retry 1 of 3", commit, "--import probe_file.slow")
+		s.wantResources(2)
 		if !strings.Contains(s.ran[1].Spec.Template.Spec.Containers[0].String(), "probe=0.1.0") {
 			s.Error("the successor may take another provider")
 		}
