@@ -13,7 +13,7 @@ func TestTagsCountOnlyForTheMachineOfTheState(t *testing.T) {
 		r := newPlainRun(t)
 		r.options.BackendConfig = []string{"secret_suffix=" + naming.Suffix(ours), "host=" + r.URL}
 		r.options.Dialect, r.options.DryRun = dialect, true
-		return r.ends(result.ExitDone).request.IsOwnObject
+		return r.ends(result.ExitDone).request.Choices.IsOwnObject
 	}
 	if isOwnIn(result.Native) != nil {
 		t.Error("tags count outside CAPTF's dialect")
