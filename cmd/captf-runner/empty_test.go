@@ -9,6 +9,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/runner"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 func parse(args []string, environ ...string) error {
@@ -17,14 +18,16 @@ func parse(args []string, environ ...string) error {
 
 func TestEmptyValueOfEveryFlag(t *testing.T) {
 	newFlags(&runner.Options{}).VisitAll(func(fl *flag.Flag) {
-		f, op := runflag.All[fl.Name], "--op=apply"
-		if len(guards[f]) > 0 {
-			op = runflag.Op.Arg(string(guards[f][0]))
+		f := runflag.All[fl.Name]
+		isLocal := f.Name == runflag.State.Name
+		op, isHarmless := "--op=apply", true
+		if i := slices.IndexFunc(naming.Ops(), func(op naming.Op) bool { return f.RefusesEmpty(op, isLocal) }); i >= 0 {
+			op, isHarmless = runflag.Op.Arg(string(naming.Ops()[i])), false
 		}
-		local := runflag.Local.Arg(strconv.FormatBool(f == runflag.State))
+		local := runflag.Local.Arg(strconv.FormatBool(isLocal))
 		errArg, errVariable := parse([]string{f.Arg(""), op, local}), parse([]string{op, local}, f.Env()+"=")
 		switch {
-		case slices.Contains(harmless, f):
+		case isHarmless:
 			if errVariable != nil {
 				t.Errorf("an empty %s is refused: %v", f.Env(), errVariable)
 			}
@@ -36,7 +39,7 @@ func TestEmptyValueOfEveryFlag(t *testing.T) {
 	})
 }
 
-// These cases do not depend on the tables, so they fail if a safeguard is ever excused there.
+// These cases do not depend on the rules of package runflag, so they fail if a safeguard is ever excused there.
 func TestEmptyValues(t *testing.T) {
 	for _, tt := range []struct {
 		args, variable string
