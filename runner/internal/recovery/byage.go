@@ -46,6 +46,6 @@ func (r *Recovery) readMetadata(ctx context.Context, finder *search.Search, offe
 
 // isProvenByAge reports whether the metadata of an imported object stands in for its receipt.
 func (a *attempt) isProvenByAge(imported object.Change) bool {
-	return a.mayUseAge && a.metadata.ByProvider && !a.entry.Failed && !provider.HidesValues(a.kind(), a.planned.After) &&
+	return a.may.byAge && a.metadata.ByProvider && !a.entry.Failed && !provider.HidesValues(a.kind(), a.planned.After) &&
 		a.whyUnprovenInNamespace(imported) == "" && a.whyNotOfThisRun(a.metadata.Attributes.Created()) == ""
 }

@@ -33,7 +33,7 @@ func (a *attempt) isProvenByTags(o object.Attributes) bool {
 func (a *attempt) hasOwnTags(o object.Attributes) bool {
 	tag := func(name string) string { return provider.CAPTFTag(a.kind(), a.planned.After, name) }
 	owner := naming.Object{Kind: naming.Kind(tag("kind")), Namespace: tag("namespace"), Name: tag("name")}
-	isOwn := a.isOwnObject != nil && owner.Kind == naming.Machine && a.isOwnObject(owner)
+	isOwn := a.may.byTags != nil && owner.Kind == naming.Machine && a.may.byTags(owner)
 	match := a.planned.Match(o)
 	return isOwn && len(match.Differs)+len(match.Lacks) == 0
 }
