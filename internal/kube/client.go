@@ -67,19 +67,12 @@ func newClient(rc *rest.Config, cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("kubernetes client: %w", err)
 	}
-	c := &Client{
+	return &Client{
 		rest:      restClient,
 		params:    runtime.NewParameterCodec(scheme),
-		namespace: cfg.Namespace,
-		timeout:   cfg.Timeout,
-	}
-	if c.namespace == "" {
-		c.namespace = metav1.NamespaceDefault
-	}
-	if c.timeout <= 0 {
-		c.timeout = DefaultTimeout
-	}
-	return c, nil
+		namespace: cmp.Or(cfg.Namespace, metav1.NamespaceDefault),
+		timeout:   cmp.Or(cfg.Timeout, DefaultTimeout),
+	}, nil
 }
 
 // Namespace returns the namespace of the backend, or "default" if the settings have none.

@@ -158,9 +158,9 @@ func (c Config) override(rc *rest.Config) error {
 	set(&rc.BearerToken, c.Token)
 	set(&rc.Username, c.Username)
 	set(&rc.Password, c.Password)
-	setPEM(&rc.CertData, c.ClientCertificate)
-	setPEM(&rc.KeyData, c.ClientKey)
-	setPEM(&rc.CAData, c.ClusterCACertificate)
+	set(&rc.CertData, c.ClientCertificate)
+	set(&rc.KeyData, c.ClientKey)
+	set(&rc.CAData, c.ClusterCACertificate)
 	if c.Insecure {
 		rc.Insecure = true
 	}
@@ -175,14 +175,8 @@ func (c Config) override(rc *rest.Config) error {
 	return nil
 }
 
-func set(dst *string, value string) {
+func set[T string | []byte](dst *T, value string) {
 	if value != "" {
-		*dst = value
-	}
-}
-
-func setPEM(dst *[]byte, value string) {
-	if value != "" {
-		*dst = []byte(value)
+		*dst = T(value)
 	}
 }

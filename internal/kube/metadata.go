@@ -22,14 +22,14 @@ const (
 
 // GetMetadata returns the metadata of a Secret. The server does not send its data.
 func (s Secrets) GetMetadata(ctx context.Context, name string, opts metav1.GetOptions) (*Metadata, error) {
-	return getNamed[Metadata](ctx, s.r.client, s.r.request(http.MethodGet, &opts).SetHeader("Accept", asMetadata), name)
+	return getNamed[Metadata](ctx, s.client, s.request(http.MethodGet, &opts).SetHeader("Accept", asMetadata), name)
 }
 
 // ListMetadata returns the metadata of the Secrets that opts selects, or one page of them if
 // opts.Limit is set. The server does not send their data.
 func (s Secrets) ListMetadata(ctx context.Context, opts metav1.ListOptions) (*List[Metadata], error) {
-	r := s.r.request(http.MethodGet, &opts).SetHeader("Accept", asMetadataList)
-	list, err := call[List[Metadata]](ctx, s.r.client, r, nil)
+	r := s.request(http.MethodGet, &opts).SetHeader("Accept", asMetadataList)
+	list, err := call[List[Metadata]](ctx, s.client, r, nil)
 	if err == nil && list.ResourceVersion == "" { // every real list has a resource version, even an empty one
 		return nil, errors.New("decode answer: it is not a list: something other than the API server answered")
 	}

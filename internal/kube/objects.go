@@ -2,6 +2,8 @@ package kube
 
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/kube/secret"
 )
 
 // List is a page of objects. On the last page the Continue field of ListMeta is empty.
@@ -10,14 +12,8 @@ type List[T any] struct {
 	Items           []T `json:"items"`
 }
 
-// Secret is a core/v1 Secret. It has every field that a server sends, so that an update loses none.
-type Secret struct {
-	metav1.TypeMeta   `json:",inline"`
-	metav1.ObjectMeta `json:"metadata"`
-	Immutable         *bool             `json:"immutable,omitempty"`
-	Data              map[string][]byte `json:"data,omitempty"`
-	Type              string            `json:"type,omitempty"`
-}
+// Secret is a core/v1 Secret.
+type Secret = secret.Secret
 
 // ConfigMap is a core/v1 ConfigMap, with all of its fields.
 type ConfigMap struct {
@@ -33,18 +29,17 @@ type ConfigMap struct {
 type Event struct {
 	metav1.TypeMeta     `json:",inline"`
 	metav1.ObjectMeta   `json:"metadata"`
-	InvolvedObject      ObjectReference   `json:"involvedObject"`
-	Reason              string            `json:"reason,omitempty"`
-	Message             string            `json:"message,omitempty"` // at most 1024 bytes
-	Type                string            `json:"type,omitempty"`    // Normal or Warning
-	Action              string            `json:"action,omitempty"`
-	Source              EventSource       `json:"source,omitzero"`
-	FirstTimestamp      metav1.Time       `json:"firstTimestamp,omitzero"`
-	LastTimestamp       metav1.Time       `json:"lastTimestamp,omitzero"`
-	EventTime           *metav1.MicroTime `json:"eventTime,omitempty"`
-	Count               int32             `json:"count,omitempty"`
-	ReportingController string            `json:"reportingComponent,omitempty"`
-	ReportingInstance   string            `json:"reportingInstance,omitempty"`
+	InvolvedObject      ObjectReference `json:"involvedObject"`
+	Reason              string          `json:"reason,omitempty"`
+	Message             string          `json:"message,omitempty"` // at most 1024 bytes
+	Type                string          `json:"type,omitempty"`    // Normal or Warning
+	Action              string          `json:"action,omitempty"`
+	Source              EventSource     `json:"source,omitzero"`
+	FirstTimestamp      metav1.Time     `json:"firstTimestamp,omitzero"`
+	LastTimestamp       metav1.Time     `json:"lastTimestamp,omitzero"`
+	Count               int32           `json:"count,omitempty"`
+	ReportingController string          `json:"reportingComponent,omitempty"`
+	ReportingInstance   string          `json:"reportingInstance,omitempty"`
 }
 
 // ObjectReference refers to the object that an event is about.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 
+	"cmp"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
@@ -17,41 +19,34 @@ type object[T any] interface {
 	GetName() string
 }
 
-// resource makes the requests for one kind of resource in one namespace. The exported types wrap it
-// and offer only the calls that a Job's role allows.
-type resource[T any, P object[T]] struct {
+// collection creates objects of one kind in one namespace.
+type collection[T any] struct {
 	client    *Client
 	path      string // path of the API group and version, such as /api/v1
 	plural    string
 	namespace string
 }
 
-func newResource[T any, P object[T]](c *Client, path, plural, namespace string) resource[T, P] {
-	if namespace == "" {
-		namespace = c.namespace
-	}
-	return resource[T, P]{client: c, path: path, plural: plural, namespace: namespace}
-}
-
-func (r resource[T, P]) get(ctx context.Context, name string, opts metav1.GetOptions) (*T, error) {
-	return getNamed[T, P](ctx, r.client, r.request(http.MethodGet, &opts), name)
-}
-
-func (r resource[T, P]) create(ctx context.Context, obj *T, opts metav1.CreateOptions) (*T, error) {
+// Create creates an object. It returns an AlreadyExists error if there is one of this name.
+func (r collection[T]) Create(ctx context.Context, obj *T, opts metav1.CreateOptions) (*T, error) {
 	return call[T](ctx, r.client, r.request(http.MethodPost, &opts), obj)
 }
 
-func (r resource[T, P]) update(ctx context.Context, obj *T, opts metav1.UpdateOptions) (*T, error) {
+// resource is a collection whose objects may also be read and updated.
+type resource[T any, P object[T]] struct{ collection[T] }
+
+// Get returns an object.
+func (r resource[T, P]) Get(ctx context.Context, name string, opts metav1.GetOptions) (*T, error) {
+	return getNamed[T, P](ctx, r.client, r.request(http.MethodGet, &opts), name)
+}
+
+// Update replaces an object. It returns a Conflict error if the resource version is not the current one.
+func (r resource[T, P]) Update(ctx context.Context, obj *T, opts metav1.UpdateOptions) (*T, error) {
 	return call[T](ctx, r.client, r.request(http.MethodPut, &opts).Name(P(obj).GetName()), obj)
 }
 
-func (r resource[T, P]) delete(ctx context.Context, name string, opts metav1.DeleteOptions) error {
-	_, err := call[json.RawMessage](ctx, r.client, r.request(http.MethodDelete, nil).Name(name), &opts)
-	return err
-}
-
-func (r resource[T, P]) request(verb string, opts runtime.Object) *rest.Request {
-	req := r.client.rest.Verb(verb).AbsPath(r.path).Namespace(r.namespace).Resource(r.plural)
+func (r collection[T]) request(verb string, opts runtime.Object) *rest.Request {
+	req := r.client.rest.Verb(verb).AbsPath(r.path).Namespace(cmp.Or(r.namespace, r.client.namespace)).Resource(r.plural)
 	if opts != nil {
 		req.SpecificallyVersionedParams(opts, r.client.params, v1)
 	}

@@ -8,14 +8,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Secret is a Kubernetes Secret. It has the same fields as the runner's kube.Secret, so that a Go conversion turns
-// either type into the other.
+// Secret is a core/v1 Secret. It has every field that a server sends, so that an update loses none.
 type Secret struct {
-	metav1.TypeMeta
-	metav1.ObjectMeta
-	Immutable *bool
-	Data      map[string][]byte
-	Type      string
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata"`
+	Immutable         *bool             `json:"immutable,omitempty"`
+	Data              map[string][]byte `json:"data,omitempty"`
+	Type              string            `json:"type,omitempty"`
 }
 
 // Each visits the Secrets that match a label selector, with their data. It holds only a few of them at a time.
