@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
@@ -183,7 +184,7 @@ esac`)
 // A state of 40 MiB is assembled before the first child starts, and must not stay in memory.
 func TestMemoryWithLargeRestore(t *testing.T) {
 	f := harness.NewHarmless(t)
-	f.Chunks(t, harness.Zipped(t, []byte(`{"version":4,"serial":1,"lineage":"l","outputs":{"x":{"value":"`+strings.Repeat("x", 40<<20)+`","type":"string"}}}`)))
+	f.Chunks(t, statetest.Gzip([]byte(`{"version":4,"serial":1,"lineage":"l","outputs":{"x":{"value":"`+strings.Repeat("x", 40<<20)+`","type":"string"}}}`)))
 	pushing := filepath.Join(f.Dir, "pushing")
 	f.Stub(t, harness.Harmless+pause+`[ "$1 $2" != "state push" ] || pause '`+pushing+`'`)
 	wantResident(t, f, []moment{{pushing, "VmRSS"}}, "restore", harness.MoreFlags("--restore-chunks", "1")(f)...)

@@ -22,7 +22,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/child"
@@ -55,17 +54,11 @@ func startServices(t *testing.T) services {
 
 func serve(t *testing.T, cmd *exec.Cmd, address string) {
 	t.Helper()
-	server, err := child.Start(cmd, filepath.Join(t.TempDir(), "log"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	server := child.Serve(t, cmd, address)
 	t.Cleanup(func() {
 		_ = cmd.Process.Signal(syscall.SIGINT) // after SIGKILL, PostgreSQL would leave its shared memory
 		<-server.Gone
 	})
-	if err := server.AwaitListening(t.Context(), address, 2*time.Minute); err != nil {
-		t.Fatalf("wait for %s: %v\n%s", cmd.Path, err, server.Tail())
-	}
 }
 
 // newPostgres makes an empty database cluster, and returns the command of its server. PostgreSQL refuses to run as

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -13,10 +14,10 @@ const emptyState = `{"version":4,"terraform_version":"1.5.7","serial":7,"lineage
 
 // A backup that is not a state must be rejected before anything runs, or it would replace the stored state.
 func TestBadRestore(t *testing.T) {
-	state := harness.Zipped(t, []byte(emptyState))
+	state := statetest.Gzip([]byte(emptyState))
 	half := len(state) / 2
 	// 65 MiB of zeros compress to 65 KiB.
-	bomb := harness.Zipped(t, make([]byte, 65<<20))
+	bomb := statetest.Gzip(make([]byte, 65<<20))
 	restore := func(name, chunks string, files [][]byte, says ...string) bad {
 		b := badConfig(name, harness.MoreFlags("--restore-chunks", chunks), append(says, "restore", "backup")...)
 		b.op = "restore"
@@ -41,18 +42,18 @@ func TestBadRestore(t *testing.T) {
 		restore("empty", "1", [][]byte{{}}, "chunks are not gzip"),
 		restore("not gzip", "1", [][]byte{[]byte(emptyState)}, "chunks are not gzip"),
 		restore("gzip bomb", "1", [][]byte{bomb}, "larger than 64 MiB"),
-		restore("no JSON", "1", [][]byte{harness.Zipped(t, []byte("hunter2"))}, "do not contain a state"),
-		restore("another document", "1", [][]byte{harness.Zipped(t, []byte(`{"version":3}`))}, "do not contain a state", "version 4"),
-		restore("no lineage", "1", [][]byte{harness.Zipped(t, []byte(`{"version":4}`))}, "without a lineage", "restore another backup"),
+		restore("no JSON", "1", [][]byte{statetest.Gzip([]byte("hunter2"))}, "do not contain a state"),
+		restore("another document", "1", [][]byte{statetest.Gzip([]byte(`{"version":3}`))}, "do not contain a state", "version 4"),
+		restore("no lineage", "1", [][]byte{statetest.Gzip([]byte(`{"version":4}`))}, "without a lineage", "restore another backup"),
 		noResources,
-		restore("an array", "1", [][]byte{harness.Zipped(t, []byte(`[]`))}, "do not contain a state"),
+		restore("an array", "1", [][]byte{statetest.Gzip([]byte(`[]`))}, "do not contain a state"),
 	)
 }
 
 // Whatever follows the first gzip member is left over from a longer state, and must be ignored.
 func TestRestoreFirstMemberOnly(t *testing.T) {
 	f := harness.NewHarmless(t)
-	f.Chunks(t, append(harness.Zipped(t, []byte(emptyState)), harness.Zipped(t, []byte("rest"))...))
+	f.Chunks(t, append(statetest.Gzip([]byte(emptyState)), statetest.Gzip([]byte("rest"))...))
 	o := f.Must(t, result.ExitDone, "restore", harness.MoreFlags("--restore-chunks", "1")(f)...)
 	if got := o.Steps(); got != "init state-push state-list" {
 		t.Errorf("steps %q\n%s", got, o)

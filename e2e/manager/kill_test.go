@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
@@ -83,7 +84,7 @@ func TestApprovalThatHasEnded(t *testing.T) {
 			s.edit(twoFiles(`"two"`))
 			s.review()
 			s.killAt(tt.point)
-			s.Chunks(t, harness.Zipped(t, s.kube.State(t)))
+			s.Chunks(t, statetest.Gzip(s.kube.State(t)))
 			s.Must(t, 0, "restore", append(s.flags(job{op: "restore"}), "--restore-chunks=1", "--restore-resources=2")...)
 			if tt.left != nil {
 				s.review(tt.left...)

@@ -11,9 +11,9 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/internal/test/statetest"
 )
 
 // ending is what it takes to finish a machine after a kill.
@@ -144,7 +144,7 @@ func (r *rendered) importsUnsavedParts() {
 	r.must(err)
 	doc.Remove(map[string]bool{"module.role." + googleVersion + ".payload[0]": true, "module.role." + googleReader + ".reader[0]": true})
 	secret := r.kube.Secret(t)
-	secret.Data["tfstate"] = harness.Zipped(t, doc.After(state).Bytes)
+	secret.Data["tfstate"] = statetest.Gzip(doc.After(state).Bytes)
 	_, err = r.kube.Server.Clientset().CoreV1().Secrets(secret.Namespace).Update(t.Context(), secret, metav1.UpdateOptions{})
 	r.must(err)
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -50,7 +51,7 @@ func TestDebugOnlyReadsTheCluster(t *testing.T) {
 	}
 
 	secrets, damaged := k.Server.Clientset().CoreV1().Secrets(k.Object.Namespace), k.Secret(t)
-	damaged.Data[state.DataKey] = harness.Zipped(t, []byte("no state"))
+	damaged.Data[state.DataKey] = statetest.Gzip([]byte("no state"))
 	if _, err := secrets.Update(t.Context(), damaged, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}

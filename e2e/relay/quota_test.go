@@ -14,6 +14,7 @@ import (
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -87,7 +88,7 @@ func TestJournalGetsRoomInAFullQuota(t *testing.T) {
 	states, backups := s.kube.Library()
 	for range 4 {
 		secret := s.kube.Secret(t)
-		secret.Data["tfstate"] = harness.Zipped(t, harness.NewerThan(t, s.kube.State(t)))
+		secret.Data["tfstate"] = statetest.Gzip(harness.NewerThan(t, s.kube.State(t)))
 		_, err := secrets.Update(ctx, secret, metav1.UpdateOptions{})
 		check(t, err)
 		set, err := states.Gather(ctx, s.kube.Object)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -31,7 +32,7 @@ func TestRescueToDirectory(t *testing.T) {
 		harness.WantInFlight(t, o)
 
 		h.Harms(nil)
-		f.Chunks(t, harness.Zipped(t, state))
+		f.Chunks(t, statetest.Gzip(state))
 		f.Must(t, 0, "restore", "--restore-chunks", "1", "--restore-resources", "2", "--workdir", f.Dir+"/work2")
 		f.WantState(t, harness.Both...)
 	})

@@ -20,6 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -128,7 +129,7 @@ func TestRescueSetBesideNewer(t *testing.T) {
 		}
 		newer = harness.NewerThan(t, f.Backend.State(t))
 		secret := k.Secret(t)
-		secret.Data["tfstate"] = harness.Zipped(t, newer)
+		secret.Data["tfstate"] = statetest.Gzip(newer)
 		if _, err := k.Server.Clientset().CoreV1().Secrets(k.Object.Namespace).Update(t.Context(), secret, metav1.UpdateOptions{}); err != nil {
 			t.Error(err)
 		}

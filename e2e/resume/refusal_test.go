@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -82,7 +83,7 @@ func TestWhatEndsAnApproval(t *testing.T) {
 			s.run(0, "exec", "--backed-up", "--", "untaint", "probe_file.outside")
 		},
 		"a restore": func(s *site) {
-			s.Chunks(s.t, harness.Zipped(s.t, s.Backend.State(s.t)))
+			s.Chunks(s.t, statetest.Gzip(s.Backend.State(s.t)))
 			s.run(0, "restore", "--restore-chunks", "1")
 		},
 		"a push of the state": func(s *site) {
@@ -92,7 +93,7 @@ func TestWhatEndsAnApproval(t *testing.T) {
 		"a write to the state by another program": func(s *site) {
 			k := s.Backend.(*harness.Kubernetes)
 			secret := k.Secret(s.t)
-			secret.Data["tfstate"] = harness.Zipped(s.t, harness.NewerThan(s.t, k.State(s.t)))
+			secret.Data["tfstate"] = statetest.Gzip(harness.NewerThan(s.t, k.State(s.t)))
 			if _, err := k.Server.Clientset().CoreV1().Secrets(secret.Namespace).Update(s.t.Context(), secret, metav1.UpdateOptions{}); err != nil {
 				s.t.Fatal(err)
 			}

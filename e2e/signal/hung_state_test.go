@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -132,7 +133,7 @@ while :; do wait; done
 				flags = append(flags, "--force-unlock", harness.StaleID)
 			}
 			if row.op == "restore" {
-				f.Chunks(t, harness.Zipped(t, []byte(`{"version":4,"serial":1,"lineage":"l","terraform_version":"1.5.7","outputs":{},"resources":[]}`)))
+				f.Chunks(t, statetest.Gzip([]byte(`{"version":4,"serial":1,"lineage":"l","terraform_version":"1.5.7","outputs":{},"resources":[]}`)))
 				flags = append(flags, "--restore-chunks", "1")
 			}
 			l := f.Start(t, row.op, flags...)

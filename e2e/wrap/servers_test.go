@@ -104,10 +104,7 @@ func (r *remote) freePort() string {
 func (r *remote) daemon(port string, command ...string) (address string) {
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Dir, cmd.Env = r.dir, []string{"HOME=" + r.dir, "AWS_EC2_METADATA_DISABLED=true", "AZURITE_ACCOUNTS=states:" + azureKey}
-	server, err := child.Start(cmd, r.path("server.log"))
-	r.check(err)
-	r.Cleanup(server.Kill)
-	r.check(server.AwaitListening(r.Context(), "127.0.0.1:"+port, 2*time.Minute))
+	child.Serve(r, cmd, "127.0.0.1:"+port)
 	return "127.0.0.1:" + port
 }
 

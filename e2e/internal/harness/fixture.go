@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -62,13 +63,7 @@ func New(t *testing.T, runtime tools.Runtime, newBackend func(*testing.T, *Fixtu
 
 func (f *Fixture) Write(t *testing.T, name, text string) {
 	t.Helper()
-	path := filepath.Join(f.Config, name)
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	filetest.Put(t, filepath.Join(f.Config, name), text)
 }
 
 // Variables writes the variables file. The values are JSON.
@@ -98,11 +93,11 @@ func (o Outcome) String() string {
 // Command prepares a run. The context kills a run that hangs.
 func (f *Fixture) Command(ctx context.Context, op string, flags ...string) *exec.Cmd {
 	args := []string{"run", "--op", op, "--bin", f.Runtime.Path, "--module", f.Config,
-		"--providers", f.Mirror, "--result", filepath.Join(f.Dir, "result.json"), "--workdir", filepath.Join(f.Dir, "work")}
+		"--providers", f.Mirror, "--result", f.resultFile(), "--workdir", filepath.Join(f.Dir, "work")}
 	if f.Backend != nil {
 		args = append(args, f.Backend.Flags()...)
 	}
-	if _, local := f.Backend.(*Served); !local || len(f.Backend.Flags()) == 0 {
+	if !f.local() {
 		args = append(args, "--config", f.Config)
 	}
 	cmd := exec.CommandContext(ctx, f.Binary, append(args, flags...)...)
@@ -121,7 +116,7 @@ func (f *Fixture) Run(t *testing.T, op string, flags ...string) Outcome {
 
 func (f *Fixture) Finish(t *testing.T, ctx context.Context, cmd *exec.Cmd) Outcome {
 	t.Helper()
-	_ = os.Remove(filepath.Join(f.Dir, "result.json"))
+	_ = os.Remove(f.resultFile())
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	start := time.Now()
@@ -135,7 +130,7 @@ func (f *Fixture) Finish(t *testing.T, ctx context.Context, cmd *exec.Cmd) Outco
 		t.Fatalf("the run hung for %s:\n%s", f.Timeout, o)
 	}
 	o.Code = cmd.ProcessState.ExitCode()
-	o.Read(t, filepath.Join(f.Dir, "result.json"))
+	o.Read(t, f.resultFile())
 	return o
 }
 
@@ -217,10 +212,7 @@ func OnLookable(t *testing.T, test func(t *testing.T, f *Fixture)) {
 }
 
 // LastLine returns the last line of the run's standard error.
-func (o Outcome) LastLine() string {
-	text := strings.TrimSpace(o.Stderr)
-	return text[strings.LastIndexByte(text, '\n')+1:]
-}
+func (o Outcome) LastLine() string { return LastLine(o.Stderr) }
 
 func (f *Fixture) PlanKey(t *testing.T) string {
 	t.Helper()

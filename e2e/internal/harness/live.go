@@ -176,14 +176,8 @@ func (l *Live) Outcome(t *testing.T) Outcome {
 
 // Partial returns the result that the run has written so far, nil if there is none.
 func (l *Live) Partial() *result.Result {
-	data, err := os.ReadFile(l.F.resultFile())
-	if err != nil {
-		return nil
-	}
-	r, err := result.Decode(data)
-	if err != nil {
-		return nil
-	}
+	data, _ := os.ReadFile(l.F.resultFile()) // without a whole result, Decode gives nil
+	r, _ := result.Decode(data)
 	return r
 }
 

@@ -54,10 +54,7 @@ func (f *Fixture) Hold(t *testing.T, point string) (reached func(*Live), open fu
 	f.Env = append(f.Env, "PROBE_GATES="+gates)
 	Overwrite(t, gate, "")
 	reached = func(l *Live) {
-		l.Await(t, "the provider waits at "+point, func() bool {
-			_, err := os.Stat(gate + ".reached")
-			return err == nil
-		})
+		l.Await(t, "the provider waits at "+point, func() bool { return Exists(gate + ".reached") })
 	}
 	return reached, func() {
 		if err := os.Remove(gate); err != nil {

@@ -2,8 +2,6 @@ package harness
 
 import (
 	"testing"
-
-	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // Relayed holds the environment settings that make an apply run as in a launcher's pod. There, Terraform reaches a
@@ -23,8 +21,7 @@ func EachPath(t *testing.T, test func(t *testing.T, env []string)) {
 // relay. It combines [EitherOnKubernetes] and [EachPath].
 func OnEachPath(t *testing.T, test func(t *testing.T, f *Fixture, k *Kubernetes)) {
 	EachPath(t, func(t *testing.T, env []string) {
-		EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
-			f, k := ClusterFixture(t, runtime)
+		EitherOnKubernetes(t, func(t *testing.T, f *Fixture, k *Kubernetes) {
 			f.Env = append(f.Env, env...)
 			test(t, f, k)
 		})

@@ -8,8 +8,10 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
+	"testing"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -53,16 +55,25 @@ func Start(cmd *exec.Cmd, log string) (*Process, error) {
 	return &Process{Cmd: cmd, Gone: gone, log: log}, nil
 }
 
-// AwaitListening returns once a TCP address accepts connections. The error says that the process has
-// ended before, or that the time is up.
-func (p *Process) AwaitListening(ctx context.Context, address string, limit time.Duration) error {
-	return wait.PollUntilContextTimeout(ctx, 10*time.Millisecond, limit, true, func(context.Context) (bool, error) {
+// Serve starts a server that ends with the test, and returns once its TCP address accepts connections.
+func Serve(tb testing.TB, cmd *exec.Cmd, address string) *Process {
+	tb.Helper()
+	p, err := Start(cmd, filepath.Join(tb.TempDir(), "log"))
+	if err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(p.Kill)
+	err = wait.PollUntilContextTimeout(tb.Context(), 10*time.Millisecond, 2*time.Minute, true, func(context.Context) (bool, error) {
 		conn, err := net.DialTimeout("tcp", address, time.Second)
 		if err != nil {
 			return false, p.Died()
 		}
 		return true, conn.Close()
 	})
+	if err != nil {
+		tb.Fatalf("wait for %s: %v\n%s", cmd.Path, err, p.Tail())
+	}
+	return p
 }
 
 // Kill kills the process and waits until it is gone.

@@ -24,7 +24,7 @@ func PublicDir(t *testing.T) string {
 }
 
 // Put creates a file and its parent directories.
-func Put(t *testing.T, path, text string) {
+func Put(t testing.TB, path, text string) {
 	t.Helper()
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o600)); err != nil {
 		t.Fatal(err)
@@ -51,17 +51,11 @@ func Give(t *testing.T, dir string) {
 }
 
 // Tree writes files to a new directory.
-func Tree(t *testing.T, files map[string]string) string {
+func Tree(t testing.TB, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range files {
-		path := filepath.Join(dir, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		Put(t, filepath.Join(dir, name), text)
 	}
 	return dir
 }

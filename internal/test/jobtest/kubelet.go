@@ -4,9 +4,7 @@
 package jobtest
 
 import (
-	"bytes"
 	"cmp"
-	"compress/gzip"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -22,7 +20,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
+	"maps"
+
 	"github.com/captf/captf-runner/internal/kube/upsert"
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -101,9 +102,7 @@ func (k Kubelet) Expire(ctx context.Context, name string) error {
 
 func (k Kubelet) startPod(ctx context.Context, job *batchv1.Job) (*corev1.Pod, error) {
 	labels := map[string]string{batchv1.JobNameLabel: job.Name, batchv1.ControllerUidLabel: string(job.UID)}
-	for key, value := range job.Spec.Template.Labels {
-		labels[key] = value
-	}
+	maps.Copy(labels, job.Spec.Template.Labels)
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: job.Name + "-x1y2z", Labels: labels}, Spec: job.Spec.Template.Spec}
 	pod.Spec.NodeName = k.Node
 	pods := k.Client.CoreV1().Pods(job.Namespace)
@@ -185,13 +184,8 @@ func (k Kubelet) WriteState(ctx context.Context, serial int, outputs string) err
 	for i := range resources {
 		resources[i] = fmt.Sprintf(`{"mode":"managed","type":"a","name":"r%d","instances":[{%s"attributes":{"id":%q}}]}`, i, status, naming.Suffix(k.Object)) // no two stacks share an object
 	}
-	var data bytes.Buffer
-	z := gzip.NewWriter(&data)
-	fmt.Fprintf(z, `{"version":4,"terraform_version":"1.9.0","serial":%d,"lineage":"l-1","outputs":%s,"resources":[%s]}`,
+	state := fmt.Appendf(nil, `{"version":4,"terraform_version":"1.9.0","serial":%d,"lineage":"l-1","outputs":%s,"resources":[%s]}`,
 		serial, cmp.Or(outputs, "{}"), strings.Join(resources, ","))
-	if err := z.Close(); err != nil {
-		return err
-	}
 	owned, err := naming.Labels(k.Object)
 	if err != nil {
 		return err
@@ -199,7 +193,7 @@ func (k Kubelet) WriteState(ctx context.Context, serial int, outputs string) err
 	suffix := naming.Suffix(k.Object)
 	secret := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Name: naming.StateSecret(suffix, 0), Labels: naming.BackendSelector(suffix, owned)},
-		Data:       map[string][]byte{"tfstate": data.Bytes()},
+		Data:       map[string][]byte{"tfstate": tfstate.Compress(state)},
 	}
 	secrets := k.Client.CoreV1().Secrets(k.Object.Namespace)
 	_, err = secrets.Create(ctx, secret, metav1.CreateOptions{})

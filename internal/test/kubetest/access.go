@@ -3,7 +3,6 @@ package kubetest
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -16,6 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"github.com/captf/captf-runner/internal/test/filetest"
 )
 
 // RunnerRules returns the rules of the Role for Jobs: everything that the runner may do.
@@ -52,15 +53,22 @@ func (s *Server) Namespace(tb testing.TB) string {
 // valid for an hour.
 func (s *Server) Kubeconfig(tb testing.TB, namespace string, rules []rbacv1.PolicyRule) string {
 	tb.Helper()
+	return s.kubeconfig(tb, namespace, &clientcmdapi.AuthInfo{Token: s.token(tb, namespace, rules)})
+}
+
+func (s *Server) kubeconfig(tb testing.TB, namespace string, user *clientcmdapi.AuthInfo) string {
 	const name = "kubetest"
-	config := clientcmdapi.Config{
+	return writeKubeconfig(tb, &clientcmdapi.Config{
 		Clusters:       map[string]*clientcmdapi.Cluster{name: {Server: s.url(), CertificateAuthorityData: s.pki.ca}},
-		AuthInfos:      map[string]*clientcmdapi.AuthInfo{name: {Token: s.token(tb, namespace, rules)}},
+		AuthInfos:      map[string]*clientcmdapi.AuthInfo{name: user},
 		Contexts:       map[string]*clientcmdapi.Context{name: {Cluster: name, AuthInfo: name, Namespace: namespace}},
 		CurrentContext: name,
-	}
+	})
+}
+
+func writeKubeconfig(tb testing.TB, config *clientcmdapi.Config) string {
 	path := filepath.Join(tb.TempDir(), "kubeconfig")
-	if err := clientcmd.WriteToFile(config, path); err != nil {
+	if err := clientcmd.WriteToFile(*config, path); err != nil {
 		tb.Fatalf("write %s: %v", path, err)
 	}
 	return path
@@ -70,15 +78,7 @@ func (s *Server) Kubeconfig(tb testing.TB, namespace string, rules []rbacv1.Poli
 // pod of a new ServiceAccount with these rules.
 func (s *Server) ServiceAccountDir(tb testing.TB, namespace string, rules []rbacv1.PolicyRule) string {
 	tb.Helper()
-	dir := tb.TempDir()
-	for name, text := range map[string]string{
-		"token": s.token(tb, namespace, rules), "ca.crt": string(s.pki.ca), "namespace": namespace,
-	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			tb.Fatal(err)
-		}
-	}
-	return dir
+	return filetest.Tree(tb, map[string]string{"token": s.token(tb, namespace, rules), "ca.crt": string(s.pki.ca), "namespace": namespace})
 }
 
 // token returns a token of a new ServiceAccount, once its rules are in effect.

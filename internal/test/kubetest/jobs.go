@@ -1,10 +1,8 @@
 package kubetest
 
 import (
-	"path/filepath"
 	"testing"
 
-	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -15,17 +13,7 @@ import (
 func StartWithJobController(tb testing.TB) *Server {
 	tb.Helper()
 	s := Start(tb)
-	const name = "admin"
-	kubeconfig := filepath.Join(s.dir, "admin.kubeconfig")
-	err := clientcmd.WriteToFile(clientcmdapi.Config{
-		Clusters:       map[string]*clientcmdapi.Cluster{name: {Server: s.url(), CertificateAuthorityData: s.pki.ca}},
-		AuthInfos:      map[string]*clientcmdapi.AuthInfo{name: {ClientCertificateData: s.pki.admin, ClientKeyData: s.pki.adminKey}},
-		Contexts:       map[string]*clientcmdapi.Context{name: {Cluster: name, AuthInfo: name}},
-		CurrentContext: name,
-	}, kubeconfig)
-	if err != nil {
-		tb.Fatal(err)
-	}
+	kubeconfig := s.kubeconfig(tb, "", &clientcmdapi.AuthInfo{ClientCertificateData: s.pki.admin, ClientKeyData: s.pki.adminKey})
 	controller, err := spawn(s.dir, tools.Bin(tb, "kube-controller-manager"),
 		"--kubeconfig="+kubeconfig, "--controllers=job", "--leader-elect=false", "--secure-port=0")
 	if err != nil {

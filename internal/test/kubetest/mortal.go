@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"sync"
 
+	"slices"
+
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 )
@@ -80,5 +82,5 @@ func (m *Mortal) Dead() bool {
 func (m *Mortal) Calls() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return append([]string(nil), m.calls...)
+	return slices.Clone(m.calls)
 }

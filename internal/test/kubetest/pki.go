@@ -1,7 +1,6 @@
 package kubetest
 
 import (
-	"crypto/x509"
 	"crypto/x509/pkix"
 	"errors"
 	"os"
@@ -13,7 +12,6 @@ import (
 // pki has the keys and certificates of one server, as PEM.
 type pki struct {
 	ca, serving, servingKey, admin, adminKey []byte
-	tokenKey, tokenPublic                    []byte // the key pair that signs and verifies ServiceAccount tokens
 }
 
 func newPKI() (*pki, error) {
@@ -27,32 +25,13 @@ func newPKI() (*pki, error) {
 		return nil, err
 	}
 	p.admin, p.adminKey, err = ca.Issue(testpki.Client(pkix.Name{CommonName: "admin", Organization: []string{"system:masters"}}))
-	if err != nil {
-		return nil, err
-	}
-	p.tokenKey, p.tokenPublic, err = newTokenKey()
 	return p, err
-}
-
-func newTokenKey() (private, public []byte, err error) {
-	key, err := testpki.NewKey()
-	if err != nil {
-		return nil, nil, err
-	}
-	privateDER, err := x509.MarshalECPrivateKey(key)
-	if err != nil {
-		return nil, nil, err
-	}
-	publicDER, err := x509.MarshalPKIXPublicKey(&key.PublicKey)
-	return testpki.Encode("EC PRIVATE KEY", privateDER), testpki.Encode("PUBLIC KEY", publicDER), err
 }
 
 // write writes the files that the API server reads to a directory.
 func (p *pki) write(dir string) error {
 	var errs []error
-	for name, text := range map[string][]byte{
-		"ca.crt": p.ca, "serving.crt": p.serving, "serving.key": p.servingKey, "token.key": p.tokenKey, "token.pub": p.tokenPublic,
-	} {
+	for name, text := range map[string][]byte{"ca.crt": p.ca, "serving.crt": p.serving, "serving.key": p.servingKey} {
 		errs = append(errs, os.WriteFile(filepath.Join(dir, name), text, 0o600))
 	}
 	return errors.Join(errs...)

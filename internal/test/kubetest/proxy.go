@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
-	"path/filepath"
 	"testing"
 
 	"k8s.io/client-go/tools/clientcmd"
@@ -44,9 +43,5 @@ func Redirect(tb testing.TB, kubeconfig, url string, certificate *x509.Certifica
 		cluster.Server = url
 		cluster.CertificateAuthorityData = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw})
 	}
-	path = filepath.Join(tb.TempDir(), "kubeconfig")
-	if err := clientcmd.WriteToFile(*config, path); err != nil {
-		tb.Fatal(err)
-	}
-	return path
+	return writeKubeconfig(tb, config)
 }

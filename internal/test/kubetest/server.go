@@ -2,6 +2,7 @@ package kubetest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -144,8 +145,8 @@ func (s *Server) StartAPI() error {
 		"--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
 		"--tls-cert-file="+file("serving.crt"), "--tls-private-key-file="+file("serving.key"),
 		"--client-ca-file="+file("ca.crt"), "--authorization-mode=RBAC",
-		"--service-account-issuer="+s.url(), "--service-account-key-file="+file("token.pub"),
-		"--service-account-signing-key-file="+file("token.key"),
+		"--service-account-issuer="+s.url(), "--service-account-key-file="+file("serving.key"),
+		"--service-account-signing-key-file="+file("serving.key"),
 		"--service-cluster-ip-range=10.96.0.0/24", "--allow-privileged=true",
 		// This plugin needs the default ServiceAccount, which a controller would create.
 		"--disable-admission-plugins=ServiceAccount")
@@ -168,13 +169,8 @@ func (s *Server) awaitReady() error {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	err := wait.PollUntilContextCancel(ctx, poll, true, func(ctx context.Context) (bool, error) {
-		for _, p := range []*child.Process{s.etcd, s.api} {
-			if err := p.Died(); err != nil {
-				return false, err
-			}
-		}
 		err := s.client.Discovery().RESTClient().Get().AbsPath("/readyz").Do(ctx).Error()
-		return err == nil, nil
+		return err == nil, errors.Join(s.etcd.Died(), s.api.Died())
 	})
 	if ctx.Err() != nil {
 		return fmt.Errorf("kube-apiserver is not ready after %s\n%s\n%s", startTimeout, s.api.Tail(), s.etcd.Tail())

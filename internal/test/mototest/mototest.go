@@ -8,12 +8,10 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/captf/captf-runner/internal/test/child"
 	"github.com/captf/captf-runner/internal/test/kubetest"
@@ -44,14 +42,7 @@ func Start(tb testing.TB) *Cloud {
 	host, port, _ := net.SplitHostPort(address)
 	cmd := exec.Command(tools.Bin(tb, "moto_server"), "-H", host, "-p", port)
 	cmd.Env = []string{"HOME=" + tb.TempDir(), "AWS_EC2_METADATA_DISABLED=true"}
-	server, err := child.Start(cmd, filepath.Join(tb.TempDir(), "moto.log"))
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(server.Kill)
-	if err := server.AwaitListening(tb.Context(), address, 2*time.Minute); err != nil {
-		tb.Fatalf("wait for moto: %v\n%s", err, server.Tail())
-	}
+	child.Serve(tb, cmd, address)
 	c := &Cloud{direct: "http://" + address}
 	proxy := httptest.NewServer(http.HandlerFunc(c.serve))
 	tb.Cleanup(func() { proxy.CloseClientConnections(); proxy.Close() })

@@ -6,7 +6,6 @@ package statetest
 
 import (
 	"bytes"
-	"compress/gzip"
 	"context"
 	"fmt"
 	"os"
@@ -24,6 +23,8 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/naming"
@@ -125,12 +126,7 @@ func State(tb testing.TB, runtime tools.Runtime, module string) []byte {
 
 func newModule(tb testing.TB, runtime tools.Runtime, module string, env []string) *Module {
 	tb.Helper()
-	m := &Module{Dir: tb.TempDir(), runtime: runtime}
-	for name, text := range map[string]string{"main.tf": module, "tfrc": ""} {
-		if err := os.WriteFile(filepath.Join(m.Dir, name), []byte(text), 0o600); err != nil {
-			tb.Fatal(err)
-		}
-	}
+	m := &Module{Dir: filetest.Tree(tb, map[string]string{"main.tf": module, "tfrc": ""}), runtime: runtime}
 	m.env = append([]string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + m.Dir, "CHECKPOINT_DISABLE=1", "TF_IN_AUTOMATION=1", "TF_CLI_CONFIG_FILE=" + filepath.Join(m.Dir, "tfrc"),
 	}, env...)
@@ -217,13 +213,7 @@ func (c *Cluster) Change(tb testing.TB, part int, change func(*corev1.Secret)) {
 }
 
 // Gzip compresses a state as the runtimes do.
-func Gzip(doc []byte) []byte {
-	var b bytes.Buffer
-	z := gzip.NewWriter(&b)
-	_, _ = z.Write(doc) // cannot fail in memory
-	_ = z.Close()
-	return b.Bytes()
-}
+func Gzip(doc []byte) []byte { return tfstate.Compress(doc) }
 
 // hcl formats labels for the backend's configuration. None of them needs escaping.
 func hcl(labels map[string]string) string {

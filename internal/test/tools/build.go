@@ -19,22 +19,21 @@ func Build(tb testing.TB, pkg string) string {
 	if dir := os.Getenv("PREBUILT_COMMANDS"); dir != "" && path.Dir(pkg) == "cmd" {
 		return filepath.Join(dir, path.Base(pkg))
 	}
-	once, _ := builds.LoadOrStore(pkg, &build{})
-	b := once.(*build)
-	b.once.Do(func() { b.path, b.err = goBuild(Root(tb), pkg) })
-	if b.err != nil {
-		tb.Fatal(b.err)
-	}
-	return b.path
+	return once(tb, pkg, func() (string, error) { return goBuild(Root(tb), pkg) })
 }
 
-// builds maps each package to its *build.
-var builds sync.Map
+// made maps each key of [once] to a function that returns its result.
+var made sync.Map
 
-type build struct {
-	once sync.Once
-	path string
-	err  error
+// once calls build only the first time that this process asks for key, and returns the path that it has made.
+func once(tb testing.TB, key string, build func() (string, error)) string {
+	tb.Helper()
+	result, _ := made.LoadOrStore(key, sync.OnceValues(build))
+	path, err := result.(func() (string, error))()
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return path
 }
 
 func goBuild(root, pkg string) (string, error) {

@@ -4,7 +4,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"sync"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/text/shell"
@@ -88,22 +87,13 @@ func releasedMirror(tb testing.TB, name string) string {
 	return mirror
 }
 
-// lightMirrors caches the results of lightMirror. It maps a mirror's name to its *build.
-var lightMirrors sync.Map
-
 // lightMirror returns a mirror in which each package is a small script that starts the released provider. That speeds
 // tests up: every Terraform command hashes its provider packages, and with real binaries that takes about as long as
 // the command's work.
 func lightMirror(tb testing.TB, name string) string {
 	tb.Helper()
 	released := releasedMirror(tb, name)
-	once, _ := lightMirrors.LoadOrStore(name, &build{})
-	b := once.(*build)
-	b.once.Do(func() { b.path, b.err = writeStarters(released) })
-	if b.err != nil {
-		tb.Fatal(b.err)
-	}
-	return b.path
+	return once(tb, released, func() (string, error) { return writeStarters(released) })
 }
 
 func writeStarters(released string) (mirror string, err error) {

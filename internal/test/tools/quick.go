@@ -3,15 +3,11 @@ package tools
 import (
 	"os"
 	"path/filepath"
-	"sync"
 	"syscall"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/text/shell"
 )
-
-// quickRuntimes caches the scripts that [Quick] has written. It maps the path of a runtime to its *build.
-var quickRuntimes sync.Map
 
 // Quick takes the path of tofu or terraform. With -short, it returns the path of a script that starts that runtime
 // without TLS to its providers. Without -short, it returns the path unchanged. The keys and the handshake of each start
@@ -24,13 +20,7 @@ func Quick(tb testing.TB, runtime string) string {
 	if !testing.Short() {
 		return runtime
 	}
-	once, _ := quickRuntimes.LoadOrStore(runtime, &build{})
-	b := once.(*build)
-	b.once.Do(func() { b.path, b.err = writeQuick(runtime) })
-	if b.err != nil {
-		tb.Fatal(b.err)
-	}
-	return b.path
+	return once(tb, runtime, func() (string, error) { return writeQuick(runtime) })
 }
 
 func writeQuick(runtime string) (string, error) {
