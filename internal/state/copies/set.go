@@ -34,21 +34,36 @@ const (
 	Rescue Origin = "rescue"
 )
 
-// Set is a copy of a state, stored in one or more Secrets. backup.Set describes the exported fields.
+// Set is a copy of a state, stored in one or more Secrets.
 type Set struct {
-	Name       string
-	Origin     Origin
-	Serial     uint64
-	Lineage    string
-	Digest     string
+	// Name is the name of the first Secret, even if that Secret is missing.
+	Name   string
+	Origin Origin
+	// Serial is the serial of the state.
+	Serial uint64
+	// Lineage is the lineage of the state.
+	Lineage string
+	// Digest is the hex SHA-256 of the decompressed state.
+	Digest string
+	// InputsHash is the inputs hash that the state had, empty if it is not known. A restore puts it
+	// back on the state. Without it, an apply is due after the restore.
 	InputsHash string
-	Owners     []string
-	Time       time.Time
-	Parts      int
-	Cluster    string
-	Empty      bool
-	Forgotten  bool
-	Size       int64
+	// Owners has the UIDs of the objects that owned the state.
+	Owners []string
+	// Time is when the copy was made or last renewed, by the clock of whoever did that.
+	Time time.Time
+	// Parts is the number of Secrets that the complete set has.
+	Parts int
+	// Cluster is the value of the set's cluster label, empty if there is none.
+	Cluster string
+	// Empty is true if the state is encrypted but known to have no resources, see
+	// [Store.MarkEmpty].
+	Empty bool
+	// Forgotten is true if the state was given up with captf state forget. The set can still be restored, but
+	// it does not show that a state is lost or replaced.
+	Forgotten bool
+	// Size is the total size of the existing Secrets in bytes of compressed state.
+	Size int64
 
 	supersededBy string // the value of naming.AnnotationSupersededBy
 
@@ -61,7 +76,9 @@ func (s Set) Complete() bool {
 	return s.Parts > 0 && len(s.there) == s.Parts && s.there[s.Parts-1] == s.Parts-1
 }
 
-// Secrets returns the names of the existing Secrets, in the order of their chunks.
+// Secrets returns the names of the existing Secrets, in the order of their chunks. To restore the
+// set, give a Job of op restore the values of [state.DataKey] as the files 0, 1, 2 and so on in the
+// directory restore of its configuration.
 func (s Set) Secrets() []string { return s.names(s.there) }
 
 func (s Set) names(parts []int) []string {

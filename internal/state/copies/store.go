@@ -154,7 +154,10 @@ func surplus(all []Set, keep int, now time.Time) (gone []Set) {
 
 // Content is a copy of a state that was read and checked.
 type Content struct {
-	Source    state.Source
-	Summary   *state.Summary
+	// Source has the chunks of the copy, named like those of the state itself.
+	Source state.Source
+	// Summary describes the state. For an encrypted state it lacks outputs and resources.
+	Summary *state.Summary
+	// Encrypted is true if the state is encrypted.
 	Encrypted bool
 }
