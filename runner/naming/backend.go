@@ -23,39 +23,11 @@ func BackendConfig(o Object) ([]string, error) {
 	}, nil
 }
 
-// hclMap returns m as a one-line HCL object with sorted, quoted keys and quoted values.
-func hclMap(m map[string]string) string {
-	var b strings.Builder
-	b.WriteByte('{')
-	for i, k := range slices.Sorted(maps.Keys(m)) {
-		if i > 0 {
-			b.WriteByte(',')
-		}
-		b.WriteString(hclQuote(k) + "=" + hclQuote(m[k]))
+// hclMap returns labels as a one-line HCL object with sorted keys. Valid labels have no character that HCL escapes.
+func hclMap(labels map[string]string) string {
+	var pairs []string
+	for _, key := range slices.Sorted(maps.Keys(labels)) {
+		pairs = append(pairs, fmt.Sprintf("%q=%q", key, labels[key]))
 	}
-	b.WriteByte('}')
-	return b.String()
-}
-
-// hclQuote returns s as a quoted HCL template that evaluates to s.
-func hclQuote(s string) string {
-	var b strings.Builder
-	b.WriteByte('"')
-	for i, r := range s {
-		switch {
-		case r == '"' || r == '\\':
-			b.WriteByte('\\')
-			b.WriteRune(r)
-		case r < ' ':
-			fmt.Fprintf(&b, `\u%04x`, r)
-		case (r == '$' || r == '%') && strings.HasPrefix(s[i+1:], "{"):
-			// Doubling the character keeps it from opening an interpolation or a directive.
-			b.WriteRune(r)
-			b.WriteRune(r)
-		default:
-			b.WriteRune(r)
-		}
-	}
-	b.WriteByte('"')
-	return b.String()
+	return "{" + strings.Join(pairs, ",") + "}"
 }

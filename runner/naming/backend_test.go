@@ -3,7 +3,6 @@ package naming
 import (
 	"strings"
 	"testing"
-	"unicode"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/hcl/v2"
@@ -74,19 +73,24 @@ func TestLabelValue(t *testing.T) {
 	}
 }
 
-// The backend reads the same map back, whatever it contains.
-func FuzzHCLMap(f *testing.F) {
-	f.Add("k", `a,b="c"`)
-	f.Add("a.io/b", "${x} $${y} %{if z} %%{ $ % $$ {")
-	f.Add("", "line\nbreak\ttab\\ \x00\x1f\x7f\r")
-	f.Add("%", "$")
-	f.Fuzz(func(t *testing.T, k, v string) {
-		if !isASCII(k + v) {
-			return // HCL normalises these, and labels cannot contain them
+// An object is refused, or the backend reads its labels back as they are.
+func FuzzBackendConfig(f *testing.F) {
+	f.Add("Workspace.a.io", "a.b-c", "A_b.c-9")
+	for _, hostile := range []string{`a,b="c"`, "a${x}a", "a$${y}a", "a%{if z}a", "line\nbreak\ttab\\ \x00\x1f\x7f\ra"} {
+		f.Add("W"+hostile+".io", "a", "a")
+		f.Add("W."+hostile, "a", "a")
+		f.Add("W.io", hostile, "a")
+		f.Add("W.io", "a", hostile)
+	}
+	f.Fuzz(func(t *testing.T, kind, name, cluster string) {
+		o := Object{Kind: Kind(kind), Namespace: "n", Name: name, Cluster: cluster}
+		config, err := BackendConfig(o)
+		if err != nil {
+			return
 		}
-		m := map[string]string{k: v, "fixed": "x"}
-		if diff := cmp.Diff(m, evalMap(t, hclMap(m))); diff != "" {
-			t.Errorf("%s (-want +got)\n%s", hclMap(m), diff)
+		labels, _ := Labels(o)
+		if diff := cmp.Diff(labels, evalMap(t, strings.TrimPrefix(config[3], "labels="))); diff != "" {
+			t.Errorf("%s (-want +got)\n%s", config[3], diff)
 		}
 	})
 }
@@ -107,8 +111,4 @@ func evalMap(t *testing.T, src string) map[string]string {
 		m[k] = v.AsString()
 	}
 	return m
-}
-
-func isASCII(s string) bool {
-	return strings.IndexFunc(s, func(r rune) bool { return r > unicode.MaxASCII }) < 0
 }

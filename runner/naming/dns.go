@@ -26,24 +26,19 @@ func isDNSSubdomain(s string) bool {
 	return true
 }
 
-func isDNSPart(s string) bool {
-	return s != "" && s[0] != '-' && s[len(s)-1] != '-' && allBytes(s, func(c byte) bool {
-		return isLowerAlnum(c) || c == '-'
-	})
-}
+func isDNSPart(s string) bool { return isWord(s, lowerAlnum, "-") }
 
-func isLowerAlnum(c byte) bool { return 'a' <= c && c <= 'z' || isDigit(c) }
+// The sets of characters that names are made of.
+const (
+	lowerHex   = "0123456789abcdef"
+	lowerAlnum = lowerHex + "ghijklmnopqrstuvwxyz"
+	alnum      = lowerAlnum + "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+)
 
-func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+// hasOnly reports whether each character of s is in the set.
+func hasOnly(s, set string) bool { return strings.Trim(s, set) == "" }
 
-func isLowerHex(c byte) bool { return isDigit(c) || 'a' <= c && c <= 'f' }
-
-// allBytes reports whether the predicate is true for every byte of s.
-func allBytes(s string, ok func(byte) bool) bool {
-	for i := range len(s) {
-		if !ok(s[i]) {
-			return false
-		}
-	}
-	return true
+// isWord reports whether s starts and ends with one of the letters, and has only letters and marks in between.
+func isWord(s, letters, marks string) bool {
+	return s != "" && strings.Trim(s, marks) == s && hasOnly(s, letters+marks)
 }

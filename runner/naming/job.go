@@ -1,8 +1,6 @@
 package naming
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"strconv"
 	"strings"
@@ -52,8 +50,8 @@ func JobName(o Object, op Op, attempt int, inputsHash, tick string) (string, err
 	if attempt < 1 || attempt > MaxAttempt {
 		return "", fmt.Errorf("job name for %s: attempt %d is not between 1 and %d", o, attempt, MaxAttempt)
 	}
-	sum := sha256.Sum256([]byte(strings.Join([]string{inputsHash, string(op), strconv.Itoa(attempt), tick}, "\x00")))
-	return Job{Op: op, Attempt: attempt, Hash: hex.EncodeToString(sum[:])[:hashLen]}.name(o), nil
+	hash := shortHash(strings.Join([]string{inputsHash, string(op), strconv.Itoa(attempt), tick}, "\x00"))
+	return Job{Op: op, Attempt: attempt, Hash: hash[:hashLen]}.name(o), nil
 }
 
 // frame returns the parts of a Job's name that stand before and after the object's name.
@@ -70,7 +68,7 @@ func (j Job) name(o Object) string {
 // has the shape of a hash is hashed too: otherwise an object could be named like the hash of another object's name, and
 // would own its pods.
 func namePart(name string, room int) string {
-	if len(name) > room || !isDNSPart(name) || len(name) == shortLen && allBytes(name, isLowerHex) {
+	if len(name) > room || !isDNSPart(name) || len(name) == shortLen && hasOnly(name, lowerHex) {
 		return shortHash(name)
 	}
 	return name
@@ -93,7 +91,7 @@ func ParseJob(o Object, name string) (Job, bool) {
 		return Job{}, false
 	case attempt < 1 || attempt > MaxAttempt:
 		return Job{}, false
-	case len(j.Hash) != hashLen || !allBytes(j.Hash, isLowerHex):
+	case len(j.Hash) != hashLen || !hasOnly(j.Hash, lowerHex):
 		return Job{}, false
 	}
 	// Building the name again and comparing catches every other mismatch, even a leading zero. One more form is
@@ -125,7 +123,7 @@ func NextAttempt(o Object, op Op, jobNames []string) int {
 // A pod name says nothing about the namespace: the caller has to make sure that it is the object's.
 func OwnsPod(o Object, podName string) bool {
 	i := len(podName) - podRandom - 1
-	if i < 0 || podName[i] != '-' || !allBytes(podName[i+1:], isLowerAlnum) {
+	if i < 0 || podName[i] != '-' || !hasOnly(podName[i+1:], lowerAlnum) {
 		return false
 	}
 	_, ok := ParseJob(o, podName[:i])

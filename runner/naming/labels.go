@@ -31,10 +31,7 @@ func Labels(o Object) (map[string]string, error) {
 // s is longer than 63 characters. It returns an error if s contains characters that a label value
 // must not have, however long s is.
 func LabelValue(s string) (string, error) {
-	if s == "" {
-		return "", nil
-	}
-	if !isAlnum(s[0]) || !isAlnum(s[len(s)-1]) || !allBytes(s, isLabelByte) {
+	if s != "" && !isWord(s, alnum, "-_.") {
 		return "", fmt.Errorf("%q is not a label value: use A-Z, a-z, 0-9, and '-', '_' or '.' between them", s)
 	}
 	return shortLabel(s), nil
@@ -48,7 +45,3 @@ func shortLabel(s string) string {
 	}
 	return s
 }
-
-func isAlnum(c byte) bool { return isLowerAlnum(c) || 'A' <= c && c <= 'Z' }
-
-func isLabelByte(c byte) bool { return isAlnum(c) || c == '-' || c == '_' || c == '.' }

@@ -42,7 +42,7 @@ func (k Kind) Short() string {
 	}
 	name, group, _ := strings.Cut(string(k), ".")
 	// The capital keeps kubectl's spelling, workspace.example.com, from naming another state.
-	if name == "" || name[0] < 'A' || name[0] > 'Z' || !allBytes(name, isAlnum) || !isDNSSubdomain(group) || len(k) > maxLabel {
+	if name == "" || name[0] < 'A' || name[0] > 'Z' || !hasOnly(name, alnum) || !isDNSSubdomain(group) || len(k) > maxLabel {
 		return ""
 	}
 	return strings.ToLower(name[:1]) + shortHash(string(k))[:5]

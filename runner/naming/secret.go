@@ -133,22 +133,19 @@ func parseCopy(prefix, name string) (serial uint64, part int, ok bool) {
 	if !ok {
 		return 0, 0, false
 	}
-	end := len(rest)
-	if i := strings.IndexByte(rest, '-'); i >= 0 {
-		end = i
-	}
-	serial, err := strconv.ParseUint(rest[:end], 10, 64)
-	if err != nil || strconv.FormatUint(serial, 10) != rest[:end] {
+	digits, _, _ := strings.Cut(rest, "-")
+	serial, err := strconv.ParseUint(digits, 10, 64)
+	if err != nil || strconv.FormatUint(serial, 10) != digits {
 		return 0, 0, false
 	}
-	part, ok = parsePart(withoutDigest(rest[end:]))
+	part, ok = parsePart(withoutDigest(rest[len(digits):]))
 	return serial, part, ok
 }
 
 // withoutDigest removes the digest that OtherBackupSecret and OtherRescueSecret add.
 func withoutDigest(rest string) string {
 	digest, ok := strings.CutPrefix(rest, digestInfix)
-	if !ok || len(digest) < digestLen || !allBytes(digest[:digestLen], isLowerHex) {
+	if !ok || len(digest) < digestLen || !hasOnly(digest[:digestLen], lowerHex) {
 		return rest
 	}
 	return digest[digestLen:]
