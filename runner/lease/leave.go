@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/cenkalti/backoff/v4"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -58,25 +57,22 @@ func (g Gate) GiveBack(ctx context.Context, a Admission) (given bool, err error)
 	return len(a.taken) > 0, nil
 }
 
+// release tries again without a pause, because nobody writes this lease all the time.
 func (g Gate) release(ctx context.Context, name, job string) error {
-	try := func() error {
+	for try := 1; ; try++ {
 		l, err := g.Leases.Get(ctx, name, metav1.GetOptions{})
 		switch {
 		case absent.Is(err):
 			return nil
 		case err != nil:
-			return backoff.Permanent(fmt.Errorf("get lease %s: %w", name, err))
+			return fmt.Errorf("get lease %s: %w", name, err)
 		case FromLease(l).Job != job:
 			return nil
 		}
-		err = g.remove(ctx, l)
-		if err != nil && !moved(err) {
-			return backoff.Permanent(err)
+		if err := g.remove(ctx, l); !moved(err) || try == leaveTries {
+			return err
 		}
-		return err
 	}
-	// No pauses: nobody writes this lease all the time.
-	return backoff.Retry(try, backoff.WithContext(backoff.WithMaxRetries(&backoff.ZeroBackOff{}, leaveTries-1), ctx))
 }
 
 // remove deletes exactly this version of the Lease.

@@ -3,12 +3,12 @@ package lease
 import (
 	"context"
 	"fmt"
-	"maps"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
 )
@@ -62,12 +62,12 @@ func (g Gate) takeOver(ctx context.Context, found, want *coordinationv1.Lease) (
 	now := g.now()
 	next := found.DeepCopy()
 	next.Spec = want.Spec
-	next.Labels = merged(found.Labels, want.Labels)
-	next.Annotations = merged(found.Annotations, want.Annotations)
+	next.Labels = labels.Merge(found.Labels, want.Labels)
+	next.Annotations = labels.Merge(found.Annotations, want.Annotations)
 	next.Annotations[AnnotationAcquiredAt] = now.UTC().Format(time.RFC3339Nano)
 	written, err := g.Leases.Update(ctx, next, metav1.UpdateOptions{})
 	switch {
-	case apierrors.IsConflict(err) || absent.Is(err):
+	case moved(err):
 		return taken{}, nil
 	case err != nil:
 		return taken{}, fmt.Errorf("update lease %s: %w", found.Name, err)
@@ -85,13 +85,4 @@ func (g Gate) status(ctx context.Context, r Record) (Status, error) {
 		}
 	}
 	return Judge(r, job, g.now()), nil
-}
-
-func merged(base, over map[string]string) map[string]string {
-	m := maps.Clone(base)
-	if m == nil {
-		m = map[string]string{}
-	}
-	maps.Copy(m, over)
-	return m
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cenkalti/backoff/v4"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -37,14 +36,7 @@ type Claim struct {
 // it. It does not wait: if the lock is held, the error matches [ErrHeld]. Like [Release], it tries
 // again after a conflict or a temporary error.
 func Acquire(ctx context.Context, leases Creator, c Claim) error {
-	try := func() error {
-		err := acquireOnce(ctx, leases, c)
-		if errors.Is(err, ErrHeld) || err != nil && !passing(err) {
-			return backoff.Permanent(err)
-		}
-		return err
-	}
-	if err := backoff.Retry(try, backoff.WithContext(SwapPauses(), ctx)); err != nil {
+	if err := retry(ctx, SwapPauses(), func() error { return acquireOnce(ctx, leases, c) }); err != nil {
 		return fmt.Errorf("take lock %s: %w", c.Name, err)
 	}
 	return nil
@@ -54,10 +46,8 @@ func acquireOnce(ctx context.Context, leases Creator, c Claim) error {
 	lease, err := leases.Get(ctx, c.Name, metav1.GetOptions{})
 	if absent.Is(err) {
 		lease = &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: c.Name, Labels: c.Labels}}
-		if _, err := leases.Create(ctx, taken(lease, c.Info), metav1.CreateOptions{}); err != nil {
-			return apiError(c.Name, "create", err)
-		}
-		return nil
+		_, err := leases.Create(ctx, taken(lease, c.Info), metav1.CreateOptions{})
+		return apiError(c.Name, "create", err)
 	}
 	if err != nil {
 		return apiError(c.Name, "get", err)
@@ -66,10 +56,8 @@ func acquireOnce(ctx context.Context, leases Creator, c Claim) error {
 	if l := FromLease(lease); l.Held() && l.Holder != c.Stale && l.Holder != c.Info.ID {
 		return fmt.Errorf("%w: %s", ErrHeld, l.Info)
 	}
-	if _, err := leases.Update(ctx, taken(lease, c.Info), metav1.UpdateOptions{}); err != nil {
-		return apiError(c.Name, "update", err)
-	}
-	return nil
+	_, err = leases.Update(ctx, taken(lease, c.Info), metav1.UpdateOptions{})
+	return apiError(c.Name, "update", err)
 }
 
 // taken returns a copy of the Lease that has i as its holder and its lock info.

@@ -43,18 +43,15 @@ func ParseInfo(text string) (Info, error) {
 	if doc == nil {
 		return Info{}, fmt.Errorf("%w: it is null", ErrNoInfo)
 	}
-	info := Info{
+	return Info{
 		ID: doc.ID, Operation: doc.Operation, Info: doc.Info, Who: doc.Who,
-		Version: doc.Version, Path: doc.Path, CreatedText: doc.Created,
-	}
-	info.Created = parseCreated(doc.Created)
-	return info, nil
+		Version: doc.Version, Path: doc.Path, Created: parseCreated(doc.Created), CreatedText: doc.Created,
+	}, nil
 }
 
 // plainly rewrites a type error in terms of JSON instead of Go.
 func plainly(err error) error {
-	var wrong *json.UnmarshalTypeError
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return fmt.Errorf("%s is a JSON %s", cmp.Or(wrong.Field, "it"), wrong.Value)
 	}
 	return err

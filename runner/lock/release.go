@@ -45,15 +45,11 @@ type Unlock struct {
 // Release also clears a holder identity that is empty (see [Lock]), whatever the ID.
 func Release(ctx context.Context, leases Leases, name, id string) (Unlock, error) {
 	var done Unlock
-	try := func() error {
-		var err error
+	err := retry(ctx, SwapPauses(), func() (err error) {
 		done, err = releaseOnce(ctx, leases, name, id)
-		if err != nil && !passing(err) {
-			return backoff.Permanent(err)
-		}
 		return err
-	}
-	if err := backoff.Retry(try, backoff.WithContext(SwapPauses(), ctx)); err != nil {
+	})
+	if err != nil {
 		return Unlock{}, fmt.Errorf("release lock %s: %w", name, err)
 	}
 	return done, nil

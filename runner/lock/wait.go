@@ -34,9 +34,6 @@ func WaitFree(ctx context.Context, leases Getter, name string) (Wait, error) {
 		if err != nil && (reason == nil || ctx.Err() == nil) {
 			reason = err
 		}
-		if err != nil && !passing(err) {
-			return backoff.Permanent(err)
-		}
 		return err
 	}
 	pauses := backoff.NewExponentialBackOff(
@@ -45,7 +42,7 @@ func WaitFree(ctx context.Context, leases Getter, name string) (Wait, error) {
 		backoff.WithRandomizationFactor(0.2),
 		backoff.WithMaxElapsedTime(0), // only ctx ends the wait
 	)
-	err := backoff.Retry(look, backoff.WithContext(pauses, ctx))
+	err := retry(ctx, pauses, look)
 	w.Waited = time.Since(start)
 	switch {
 	case err == nil:

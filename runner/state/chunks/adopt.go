@@ -92,8 +92,8 @@ func (a API) Adopt(ctx context.Context, set *Set, want Adoption) (Adopted, error
 // adoptSecret patches the metadata of one Secret as p says, and replaces *gathered by what it has written. moved is
 // true if someone else has changed the Secret since it was gathered.
 func (a API) adoptSecret(ctx context.Context, p plan, gathered *corev1.Secret) (changed, moved bool, err error) {
-	secret, hash := gathered, ""
-	if secret.Name == p.base {
+	secret, name, hash := gathered, gathered.Name, ""
+	if name == p.base {
 		hash = p.want.InputsHash
 	}
 	carried := secret.Annotations[state.AnnotationInputsHash]
@@ -103,12 +103,12 @@ func (a API) adoptSecret(ctx context.Context, p plan, gathered *corev1.Secret) (
 		}
 		patch, err := p.patch(&secret.ObjectMeta, hash)
 		if err != nil || patch == nil {
-			return permanent(err)
+			return err
 		}
-		written, err := a.Secrets.Patch(ctx, secret.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+		written, err := a.Secrets.Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{})
 		if apierrors.IsConflict(err) {
 			moved = true
-			if secret, err = reread(ctx, a.Secrets.Get, secret); err == nil {
+			if secret, err = a.Secrets.Get(ctx, name, metav1.GetOptions{}); err == nil {
 				err = errMoved
 			}
 		}
@@ -117,11 +117,11 @@ func (a API) adoptSecret(ctx context.Context, p plan, gathered *corev1.Secret) (
 		}
 		return err
 	})
-	if absent.Is(err) && secret.Name != p.base {
+	if absent.Is(err) && name != p.base {
 		return false, true, nil // the state shrank
 	}
 	if err != nil {
-		return false, moved, fmt.Errorf("patch secret %s: %w", secret.Name, err)
+		return false, moved, fmt.Errorf("patch secret %s: %w", name, err)
 	}
 	return changed, moved, nil
 }
@@ -132,7 +132,7 @@ func (a API) adoptLease(ctx context.Context, p plan, done *Adopted) error {
 	err := retry(ctx, func() (err error) {
 		if lease == nil {
 			if lease, err = a.Leases.Get(ctx, name, metav1.GetOptions{}); err != nil {
-				return permanent(err)
+				return err
 			}
 		}
 		if id := lease.Spec.HolderIdentity; id != nil && *id != "" && !p.want.LockIsStale {
@@ -141,7 +141,7 @@ func (a API) adoptLease(ctx context.Context, p plan, done *Adopted) error {
 		}
 		patch, err := p.patch(&lease.ObjectMeta, "")
 		if err != nil || patch == nil {
-			return permanent(err)
+			return err
 		}
 		_, err = a.Leases.Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{})
 		switch {

@@ -13,6 +13,7 @@ package chunks
 
 import (
 	"context"
+	"encoding/json"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -42,4 +43,11 @@ type Leases interface {
 type API struct {
 	Secrets Secrets
 	Leases  Leases
+}
+
+// addMetadata adds labels or annotations to a Secret, unless that has changed since it was read.
+func (a API) addMetadata(ctx context.Context, secret *corev1.Secret, add metav1.ObjectMeta) (*corev1.Secret, error) {
+	add.ResourceVersion = secret.ResourceVersion
+	patch, _ := json.Marshal(metav1.PartialObjectMetadata{ObjectMeta: add}) // cannot fail for strings
+	return a.Secrets.Patch(ctx, secret.Name, types.MergePatchType, patch, metav1.PatchOptions{})
 }

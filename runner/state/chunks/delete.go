@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/runner/lock"
@@ -91,7 +89,7 @@ func (a API) delete(ctx context.Context, d Deletion) error {
 // shows that it had no resources and may be deleted.
 func (a API) deleteChunks(ctx context.Context, chunks []*corev1.Secret) error {
 	if n := len(chunks); n > 1 && !marked(chunks[n-1]) {
-		base, err := a.mark(ctx, chunks[n-1])
+		base, err := a.addMetadata(ctx, chunks[n-1], metav1.ObjectMeta{Annotations: map[string]string{annotationDeleting: dataHash(chunks[n-1])}})
 		if err != nil {
 			return fmt.Errorf("mark secret %s: %w", chunks[n-1].Name, err)
 		}
@@ -109,16 +107,6 @@ func (a API) deleteChunks(ctx context.Context, chunks []*corev1.Secret) error {
 // annotationDeleting marks the base of a state that may be deleted. Its value is the hash of the
 // base's data, so that a state written later does not count as marked.
 const annotationDeleting = "captf.io/state-deleting"
-
-func (a API) mark(ctx context.Context, base *corev1.Secret) (*corev1.Secret, error) {
-	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{
-		"resourceVersion": base.ResourceVersion, "annotations": map[string]string{annotationDeleting: dataHash(base)},
-	}})
-	if err != nil {
-		return nil, err
-	}
-	return a.Secrets.Patch(ctx, base.Name, types.MergePatchType, patch, metav1.PatchOptions{})
-}
 
 func marked(base *corev1.Secret) bool { return base.Annotations[annotationDeleting] == dataHash(base) }
 
@@ -166,7 +154,7 @@ func (d Deletion) check(set *Set, leases []*coordinationv1.Lease) error {
 		return nil
 	case errors.Is(err, state.Encrypted) && d.EmptyVersion != "" && d.EmptyVersion == set.Version():
 		return nil
-	case err != nil && errors.Is(err, state.Mislabelled):
+	case errors.Is(err, state.Mislabelled):
 		return fmt.Errorf("%w: %w", ErrUnreadable, err)
 	case err != nil:
 		return fmt.Errorf("%w, so it may still have resources: delete it anyway if it has none: %w", ErrUnreadable, err)

@@ -65,16 +65,12 @@ func mislabelled(wrong []Mislabelling) error {
 	if len(wrong) == 0 {
 		return nil
 	}
-	var text []string
-	for i, w := range wrong {
-		if i > 0 {
-			text = append(text, "secret "+w.Secret+": "+w.String())
-			continue
-		}
-		text = append(text, w.String())
+	text := wrong[0].String() // the error itself names the first Secret
+	for _, w := range wrong[1:] {
+		text += "; secret " + w.Secret + ": " + w.String()
 	}
 	return &state.Error{Reason: state.Mislabelled, Secret: wrong[0].Secret, Err: fmt.Errorf(
-		"%s: a runtime would not find the state, and start with an empty one; set all of them", strings.Join(text, "; "))}
+		"%s: a runtime would not find the state, and start with an empty one; set all of them", text)}
 }
 
 // String describes what is wrong with the labels.

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"math"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -75,23 +76,18 @@ func (s *Set) Unfilled() bool {
 }
 
 // all returns the Secrets that are named like chunks: the parts in order, then the base.
-func (s *Set) all() []*corev1.Secret {
-	type numbered struct {
-		part   int
-		secret *corev1.Secret
-	}
-	var chunks []numbered
+func (s *Set) all() (all []*corev1.Secret) {
 	for _, secrets := range [][]corev1.Secret{s.Hidden, s.Found} {
 		for i := range secrets {
-			if part, ok := naming.StatePart(naming.Suffix(s.Object), secrets[i].Name); ok {
-				chunks = append(chunks, numbered{part, &secrets[i]})
+			if _, ok := naming.StatePart(naming.Suffix(s.Object), secrets[i].Name); ok {
+				all = append(all, &secrets[i])
 			}
 		}
 	}
-	slices.SortStableFunc(chunks, func(a, b numbered) int { return cmp.Compare(uint(a.part-1), uint(b.part-1)) })
-	all := make([]*corev1.Secret, len(chunks))
-	for i, c := range chunks {
-		all[i] = c.secret
+	rank := func(secret *corev1.Secret) int {
+		_, part := naming.CutPart(secret.Name)
+		return cmp.Or(part, math.MaxInt) // the base is part 0
 	}
+	slices.SortStableFunc(all, func(a, b *corev1.Secret) int { return cmp.Compare(rank(a), rank(b)) })
 	return all
 }

@@ -2,11 +2,9 @@ package chunks
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/state/trust"
 )
@@ -25,8 +23,7 @@ func (a API) Claim(ctx context.Context, set *Set) error {
 	}
 	base := &set.Found[0]
 	selector, _ := set.selector() // cannot fail: Unclaimed has validated the object
-	patch, _ := json.Marshal(metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{ResourceVersion: base.ResourceVersion, Labels: selector}})
-	claimed, err := a.Secrets.Patch(ctx, base.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+	claimed, err := a.addMetadata(ctx, base, metav1.ObjectMeta{Labels: selector})
 	if err != nil {
 		return fmt.Errorf("label secret %s: %w", base.Name, err)
 	}
