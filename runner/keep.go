@@ -15,11 +15,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// ClearPlanJSON removes the files of --plan-json and --outputs-file, so that only a run that succeeds leaves them.
+// ClearResultFiles removes the files of --plan-json and --outputs-file, so that only a run that succeeds leaves them.
 // [Run] calls it by itself. A file stays if o.Op does not accept its flag.
-func (o Options) ClearPlanJSON() error { return o.clearResultFiles() }
-
-func (o Options) clearResultFiles() error {
+func (o Options) ClearResultFiles() error {
 	if o.DryRun {
 		return nil
 	}

@@ -3,6 +3,7 @@
 package statecmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -106,7 +107,7 @@ func parse(args []string) (Command, error) {
 	}
 	i := slices.IndexFunc(rules, func(r rule) bool { return r.name == name })
 	if i < 0 {
-		return Command{}, Refusal{name, advice(name, allowed())}
+		return Command{}, Refusal{name, cmp.Or(instead[name], allowed())}
 	}
 	return rules[i].parse(rest)
 }
@@ -127,7 +128,7 @@ func (r rule) parse(args []string) (Command, error) {
 			c.flags = append(c.flags, flag)
 		default:
 			return Command{}, fmt.Errorf("exec does not pass %s to %s: %s", name, r.name,
-				advice(name, "it only works on the object's own root and state; an ID that begins with a dash goes after a second --"))
+				cmp.Or(instead[name], "it only works on the object's own root and state; an ID that begins with a dash goes after a second --"))
 		}
 	}
 	if n := len(c.Operands); n < r.least || n > r.most || slices.Contains(c.Operands, "") {
@@ -135,13 +136,6 @@ func (r rule) parse(args []string) (Command, error) {
 	}
 	c.Edits = r.locks && !slices.Contains(c.flags, dryRun)
 	return c, nil
-}
-
-func advice(refused, otherwise string) string {
-	if way, known := instead[refused]; known {
-		return way
-	}
-	return otherwise
 }
 
 func allowed() string {
