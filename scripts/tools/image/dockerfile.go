@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/empty"
@@ -23,13 +24,7 @@ type variables map[string]string
 
 func (v variables) Get(key string) (string, bool) { value, ok := v[key]; return value, ok }
 
-func (v variables) Keys() []string {
-	var keys []string
-	for key := range v {
-		keys = append(keys, key)
-	}
-	return keys
-}
+func (v variables) Keys() []string { return slices.Collect(maps.Keys(v)) }
 
 func (v variables) expand(word string) (string, error) {
 	expanded, _, err := shell.NewLex('\\').ProcessWord(word, v)
@@ -91,7 +86,7 @@ func build(r request, store *store, platform v1.Platform) (v1.Image, error) {
 			return nil, fmt.Errorf("%s: %w", command.Name(), err)
 		}
 	}
-	return mutate.ConfigFile(s.image, s.config)
+	return mutate.Config(s.image, s.config)
 }
 
 // stage is an image being built.
@@ -102,7 +97,7 @@ type stage struct {
 	vars     variables // the build arguments that ARG has declared so far
 	platform v1.Platform
 	image    v1.Image
-	config   *v1.ConfigFile
+	config   v1.Config // it is set on the image at the end
 }
 
 func (s *stage) from(base string, store *store) (err error) {
@@ -116,12 +111,14 @@ func (s *stage) from(base string, store *store) (err error) {
 	if err != nil {
 		return err
 	}
-	s.config = file.DeepCopy()
-	s.config.OS, s.config.Architecture, s.config.Variant = s.platform.OS, s.platform.Architecture, s.platform.Variant
+	file = file.DeepCopy()
+	s.config = file.Config
+	file.OS, file.Architecture, file.Variant = s.platform.OS, s.platform.Architecture, s.platform.Variant
 	if base == "scratch" { // Set the default PATH, as docker build does.
-		s.config.Config.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
+		s.config.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
 	}
-	return nil
+	s.image, err = mutate.ConfigFile(s.image, file)
+	return err
 }
 
 func (s *stage) run(command instructions.Command) error {
@@ -130,7 +127,7 @@ func (s *stage) run(command instructions.Command) error {
 			return err
 		}
 	}
-	config := &s.config.Config
+	config := &s.config
 	switch c := command.(type) {
 	case *instructions.ArgCommand:
 		s.vars.declare(*c, s.given)
@@ -173,7 +170,7 @@ func (s *stage) copy(c *instructions.CopyCommand) error {
 	if c.Chmod != "" || len(c.SourceContents) > 0 || len(c.ExcludePatterns) > 0 || c.Parents {
 		return errors.New("needs docker build: only --from and --chown are known here")
 	}
-	l := layer{context: s.context}
+	l := newLayer(s.context)
 	if c.From != "" {
 		l.context = filepath.Join(s.earlier, c.From)
 		if _, err := os.Stat(l.context); err != nil {
@@ -192,14 +189,6 @@ func (s *stage) copy(c *instructions.CopyCommand) error {
 	if err != nil {
 		return err
 	}
-	// The image's configuration is set once, at the end. Here it only gets the layer's diff ID.
-	if s.image, err = mutate.AppendLayers(s.image, built); err != nil {
-		return err
-	}
-	file, err := s.image.ConfigFile()
-	if err != nil {
-		return err
-	}
-	s.config.RootFS, s.config.History = file.RootFS, file.History
-	return nil
+	s.image, err = mutate.AppendLayers(s.image, built)
+	return err
 }

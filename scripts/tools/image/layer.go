@@ -9,7 +9,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -18,18 +17,18 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// layer is what one COPY adds.
+// layer is what one COPY adds. Its entries have a fixed order and no timestamps.
 type layer struct {
 	context  string
 	uid, gid int
-	files    []file
+	archive  bytes.Buffer
+	w        *tar.Writer // writes to archive
 }
 
-// file is one entry: a directory, a regular file or a symbolic link.
-type file struct {
-	name   string // in the image, without the leading slash
-	source string
-	info   fs.FileInfo
+func newLayer(context string) *layer {
+	l := &layer{context: context}
+	l.w = tar.NewWriter(&l.archive)
+	return l
 }
 
 // own parses the UID:GID of --chown.
@@ -55,8 +54,7 @@ func (l *layer) add(source, dest string, several bool) error {
 	if strings.ContainsAny(source, "*?[") {
 		return fmt.Errorf("%s: a pattern needs docker build", source)
 	}
-	from := filepath.Join(l.context, filepath.Clean("/"+source))
-	from, err := filepath.EvalSymlinks(from)
+	from, err := filepath.EvalSymlinks(filepath.Join(l.context, filepath.Clean("/"+source)))
 	if err != nil {
 		return err
 	}
@@ -67,93 +65,63 @@ func (l *layer) add(source, dest string, several bool) error {
 	if !path.IsAbs(dest) {
 		return fmt.Errorf("%s: give an absolute destination", dest)
 	}
-	if !info.IsDir() {
-		if several || strings.HasSuffix(dest, "/") {
-			dest = path.Join(dest, path.Base(source))
-		}
-		l.files = append(l.files, file{name: path.Clean(dest)[1:], source: from, info: info})
-		return nil
+	if !info.IsDir() && (several || strings.HasSuffix(dest, "/")) {
+		dest = path.Join(dest, path.Base(source))
 	}
-	return filepath.WalkDir(from, func(name string, d fs.DirEntry, err error) error {
-		if err != nil {
+	if err := l.parents(path.Clean(dest)); err != nil {
+		return err
+	}
+	return filepath.Walk(from, func(file string, info fs.FileInfo, err error) error {
+		rel, _ := filepath.Rel(from, file) // cannot fail: the walk starts at from
+		name := path.Join(dest, rel)
+		if err != nil || name == "/" {
 			return err
 		}
-		info, err := d.Info()
-		if err != nil {
-			return err
-		}
-		rel, err := filepath.Rel(from, name)
-		if err != nil {
-			return err
-		}
-		l.files = append(l.files, file{name: path.Join(dest, filepath.ToSlash(rel))[1:], source: name, info: info})
-		return nil
+		return l.write(name[1:], file, info)
 	})
 }
 
-// build writes the entries sorted by name, with missing parents before them and without timestamps.
 func (l *layer) build() (v1.Layer, error) {
-	var buffer bytes.Buffer
-	w := tar.NewWriter(&buffer)
-	slices.SortFunc(l.files, func(a, b file) int { return strings.Compare(a.name, b.name) })
-	done := map[string]bool{"": true, ".": true}
-	for _, f := range l.files {
-		if err := l.parents(w, path.Dir(f.name), done); err != nil {
-			return nil, err
-		}
-		if done[f.name] {
-			continue
-		}
-		done[f.name] = true
-		if err := l.write(w, f); err != nil {
-			return nil, err
-		}
-	}
-	if err := w.Close(); err != nil {
+	if err := l.w.Close(); err != nil {
 		return nil, err
 	}
 	return tarball.LayerFromOpener(func() (io.ReadCloser, error) {
-		return io.NopCloser(bytes.NewReader(buffer.Bytes())), nil
+		return io.NopCloser(bytes.NewReader(l.archive.Bytes())), nil
 	}, tarball.WithCompressedCaching, tarball.WithMediaType(types.OCILayer))
 }
 
-// parents writes the directories that COPY creates implicitly. They belong to root.
-func (l *layer) parents(w *tar.Writer, dir string, done map[string]bool) error {
-	if done[dir] {
+// parents writes the directories above an absolute path, which COPY creates implicitly. They belong to root.
+func (l *layer) parents(name string) error {
+	dir := path.Dir(name)
+	if dir == "/" {
 		return nil
 	}
-	done[dir] = true
-	if err := l.parents(w, path.Dir(dir), done); err != nil {
+	if err := l.parents(dir); err != nil {
 		return err
 	}
-	return w.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: dir + "/", Mode: 0o755, Format: tar.FormatPAX})
+	return l.w.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: dir[1:] + "/", Mode: 0o755, Format: tar.FormatPAX})
 }
 
-func (l *layer) write(w *tar.Writer, f file) error {
-	link := ""
-	if f.info.Mode()&fs.ModeSymlink != 0 {
-		var err error
-		if link, err = os.Readlink(f.source); err != nil {
-			return err
-		}
-	}
-	header, err := tar.FileInfoHeader(f.info, link)
+// write adds a directory, a regular file or a symbolic link under this name.
+func (l *layer) write(name, file string, info fs.FileInfo) error {
+	link, _ := os.Readlink(file) // empty unless it is a link
+	header, err := tar.FileInfoHeader(info, link)
 	if err != nil {
 		return err
 	}
-	clean := tar.Header{Typeflag: header.Typeflag, Name: f.name, Linkname: link, Size: header.Size,
+	clean := tar.Header{Typeflag: header.Typeflag, Name: name, Linkname: link, Size: header.Size,
 		Mode: header.Mode, Uid: l.uid, Gid: l.gid, Format: tar.FormatPAX}
-	if f.info.IsDir() {
+	if info.IsDir() {
 		clean.Name += "/"
 	}
-	if err := w.WriteHeader(&clean); err != nil || header.Typeflag != tar.TypeReg {
+	if err := l.w.WriteHeader(&clean); err != nil || header.Typeflag != tar.TypeReg {
 		return err
 	}
-	in, err := os.Open(f.source)
+	in, err := os.Open(file)
 	if err != nil {
 		return err
 	}
 	defer in.Close()
-	_, err = io.Copy(w, in)
+	_, err = io.Copy(l.w, in)
 	return err
 }

@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/match"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/partial"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
@@ -27,9 +27,6 @@ type store struct{ layout layout.Path }
 func openStore(dir string) (*store, error) {
 	path, err := layout.FromPath(dir)
 	if errors.Is(err, os.ErrNotExist) {
-		if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-			return nil, err
-		}
 		path, err = layout.Write(dir, empty.Index)
 	}
 	if err != nil {
@@ -44,37 +41,19 @@ func (s *store) get(ref string, platform v1.Platform) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	manifest, err := index.IndexManifest()
+	wanted := match.Annotation(nameKey, ref)
+	forSeveral, err := partial.FindIndexes(index, wanted)
 	if err != nil {
 		return nil, err
 	}
-	for _, d := range manifest.Manifests {
-		switch {
-		case d.Annotations[nameKey] != ref:
-		case d.MediaType.IsImage():
-			return index.Image(d.Digest)
-		case d.MediaType.IsIndex():
-			return s.ofIndex(index, d.Digest, ref, platform)
-		}
+	if len(forSeveral) > 0 {
+		index, wanted = forSeveral[0], match.Platforms(platform)
 	}
-	return nil, fmt.Errorf("no image %s in the layout: build it first", ref)
-}
-
-func (s *store) ofIndex(index v1.ImageIndex, digest v1.Hash, ref string, platform v1.Platform) (v1.Image, error) {
-	inner, err := index.ImageIndex(digest)
-	if err != nil {
-		return nil, err
+	images, err := partial.FindImages(index, wanted)
+	if len(images) == 0 {
+		return nil, errors.Join(err, fmt.Errorf("no image %s for %s in the layout: build it first", ref, platform))
 	}
-	manifest, err := inner.IndexManifest()
-	if err != nil {
-		return nil, err
-	}
-	for _, d := range manifest.Manifests {
-		if d.Platform != nil && d.Platform.Equals(platform) {
-			return inner.Image(d.Digest)
-		}
-	}
-	return nil, fmt.Errorf("image %s is not for %s", ref, platform)
+	return images[0], nil
 }
 
 // put stores an image under a name, and replaces any previous one.
