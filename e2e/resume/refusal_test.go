@@ -100,7 +100,8 @@ func TestWhatEndsAnApproval(t *testing.T) {
 		},
 		"a recovery with another root": func(s *site) {
 			s.interrupt("apply", "before-create-failing", syscall.SIGKILL)
-			s.run(0, "recover", "--var", "release=three")
+			s.run(result.ExitPerson, "recover", "--var", "release=three")
+			s.captf("state", "recover", "--dismiss", "probe_file.failing[0]")
 		},
 	} {
 		t.Run(why, func(t *testing.T) {

@@ -155,7 +155,7 @@ func TestHalfMadeObjectWithoutIdentityIsNotReplaced(t *testing.T) {
 func (s *site) wantDoubt(at string) {
 	s.t.Helper()
 	o := s.apply(result.ExitPerson)
-	if !strings.Contains(o.Result.Error.Tail, at+": its create was interrupted, and may have left an object") {
+	if !strings.Contains(o.Result.Error.Tail, at+": an earlier run may have left an object") {
 		s.t.Errorf("want a doubt about %s\n%s", at, o)
 	}
 	s.captf("state", "recover", "--dismiss", at)
