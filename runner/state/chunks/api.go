@@ -19,6 +19,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/runner/lock"
 )
 
 // Secrets reads and writes the Secrets of one namespace, live. The SecretInterface of client-go
@@ -33,7 +35,7 @@ type Secrets interface {
 // Leases reads and writes the Leases of one namespace, live. The LeaseInterface of client-go
 // implements it.
 type Leases interface {
-	Get(ctx context.Context, name string, opts metav1.GetOptions) (*coordinationv1.Lease, error)
+	lock.Getter
 	Patch(ctx context.Context, name string, kind types.PatchType, data []byte, opts metav1.PatchOptions, subresources ...string) (*coordinationv1.Lease, error)
 	Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error
 }

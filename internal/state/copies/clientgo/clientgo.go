@@ -32,11 +32,8 @@ func State(set *chunks.Set) copies.State {
 // Secrets implements [copies.Secrets] with a client of client-go.
 type Secrets struct {
 	Client interface {
-		page.Lister
-		Get(ctx context.Context, name string, opts metav1.GetOptions) (*corev1.Secret, error)
+		chunks.Secrets
 		Create(ctx context.Context, secret *corev1.Secret, opts metav1.CreateOptions) (*corev1.Secret, error)
-		Patch(ctx context.Context, name string, pt types.PatchType, data []byte, opts metav1.PatchOptions, subresources ...string) (*corev1.Secret, error)
-		Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error
 	}
 }
 
