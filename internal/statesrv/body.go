@@ -106,7 +106,7 @@ func (p *patient) all(length int64, b *bytes.Buffer) error {
 	case errors.Is(err, errNoTurn):
 		return err
 	case err != nil:
-		return badRequest(fmt.Sprintf("the body did not arrive: %v", err))
+		return badRequest("the body did not arrive: %v", err)
 	}
 	return nil
 }
@@ -164,7 +164,7 @@ func contentMD5(r *http.Request) ([]byte, error) {
 	}
 	sum, err := base64.StdEncoding.DecodeString(text)
 	if err != nil || len(sum) != 16 {
-		return nil, badRequest(fmt.Sprintf("Content-MD5 %.40q is not 16 bytes in base64", text))
+		return nil, badRequest("Content-MD5 %.40q is not 16 bytes in base64", text)
 	}
 	return sum, nil
 }

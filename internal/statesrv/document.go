@@ -3,7 +3,6 @@ package statesrv
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 
 	"github.com/captf/captf-runner/internal/state/envelope"
 )
@@ -32,16 +31,16 @@ func ParseDocument(body []byte) (Document, error) {
 	case err != nil && isLockInfo(body):
 		return Document{}, badRequest("the body is a lock, not a state: append /lock to the lock and unlock addresses, or use the methods LOCK and UNLOCK")
 	case err != nil:
-		return Document{}, badRequest("the body is not a state: " + err.Error())
+		return Document{}, badRequest("the body is not a state: %v", err)
 	case len(e.Lineage) > maxLineage:
-		return Document{}, badRequest(fmt.Sprintf("the state's lineage is longer than %d bytes", maxLineage))
+		return Document{}, badRequest("the state's lineage is longer than %d bytes", maxLineage)
 	case e.Encrypted() && (!e.HasSerial || e.Lineage == ""):
 		return Document{Opaque: true}, nil
 	case e.Encrypted():
 	case e.Version == 0:
 		return Document{}, badRequest("the body is not a state: it has no version")
 	case e.Version != envelope.Version:
-		return Document{}, badRequest(fmt.Sprintf("the body is a state of version %d; only version %d is stored", e.Version, envelope.Version))
+		return Document{}, badRequest("the body is a state of version %d; only version %d is stored", e.Version, envelope.Version)
 	case !e.HasSerial:
 		return Document{}, badRequest("the body is not a state: it has no serial")
 	case e.Lineage == "":

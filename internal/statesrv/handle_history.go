@@ -79,7 +79,7 @@ func (h *handler) list(w http.ResponseWriter, r *http.Request) {
 		h.deny(w, r, err)
 		return
 	}
-	noteOf(r).identify(who.Name, "")
+	Identify(r, who.Name, "")
 	limit, err := pageLimit(r.URL.Query())
 	var page StatusPage
 	if err == nil {
@@ -129,7 +129,7 @@ func number(query url.Values, name string, otherwise, top int) (int, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 0 {
-		return 0, badRequest(fmt.Sprintf("?%s= is not a number, or is below 0", name))
+		return 0, badRequest("?%s= is not a number, or is below 0", name)
 	}
 	return min(n, top), nil
 }

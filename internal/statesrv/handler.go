@@ -1,6 +1,7 @@
 package statesrv
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -35,12 +36,9 @@ const ErrorHeader = "X-Statesrv-Error"
 // Every response with a status of 400 or more has [ErrorHeader]. 4xx is permanent, 503 may be
 // transient, and 500 is damage that a person has to deal with.
 func NewHandler(states *States, opts HandlerOptions) http.Handler {
-	h := &handler{states: states, auth: opts.Auth, maxBody: opts.MaxBody, log: opts.Log, large: make(turns, largeBodies)}
+	h := &handler{states: states, auth: opts.Auth, maxBody: cmp.Or(opts.MaxBody, DefaultMaxBody), log: opts.Log, large: make(turns, largeBodies)}
 	if h.auth == nil {
 		h.auth = Anyone{}
-	}
-	if h.maxBody == 0 {
-		h.maxBody = DefaultMaxBody
 	}
 	if h.log == nil {
 		h.log = slog.New(slog.DiscardHandler)
@@ -65,7 +63,7 @@ type handler struct {
 func (h *handler) routes() *http.ServeMux {
 	mux := http.NewServeMux()
 	const state, lock = "/states/{name}", "/states/{name}/lock"
-	read, write := h.reading, h.writing
+	read, write := h.reading, h.authorized
 	mux.HandleFunc("GET "+state, read(h.get))
 	mux.HandleFunc("POST "+state, write(ActionWrite, h.post))
 	mux.HandleFunc("PUT "+state, write(ActionWrite, h.post))
@@ -105,8 +103,6 @@ type action func(w http.ResponseWriter, r request) error
 
 func (h *handler) reading(do action) http.HandlerFunc { return h.authorized("", do) }
 
-func (h *handler) writing(what Action, do action) http.HandlerFunc { return h.authorized(what, do) }
-
 // authorized returns a handler that runs the function do if the user has the right to, and answers with that function's
 // error. The first parameter names the change that the request makes, and is "" for a request that only reads.
 func (h *handler) authorized(what Action, do action) http.HandlerFunc {
@@ -117,7 +113,7 @@ func (h *handler) authorized(what Action, do action) http.HandlerFunc {
 			return
 		}
 		name := r.PathValue("name")
-		noteOf(r).identify(who.Name, name)
+		Identify(r, who.Name, name)
 		if err := CheckName(name); err != nil {
 			h.fail(w, r, err)
 			return

@@ -29,10 +29,7 @@ type StatusPage struct {
 
 // Status returns the status of one state, even if it never existed.
 func (s *States) Status(ctx context.Context, name string) (Status, error) {
-	if err := CheckName(name); err != nil {
-		return Status{}, err
-	}
-	h, _, err := s.load(ctx, name)
+	h, err := s.headOf(ctx, name)
 	if err != nil {
 		return Status{}, err
 	}

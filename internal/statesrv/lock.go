@@ -35,10 +35,7 @@ func (s *States) Lock(ctx context.Context, name string, body []byte, by Caller) 
 
 // Holder returns the current lock, or nil if there is none.
 func (s *States) Holder(ctx context.Context, name string) (*Lock, error) {
-	if err := CheckName(name); err != nil {
-		return nil, err
-	}
-	h, _, err := s.load(ctx, name)
+	h, err := s.headOf(ctx, name)
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func ParseLockInfo(body []byte) (LockInfo, error) {
 		return l, badRequest("the lock record is empty: send an object with an ID")
 	}
 	if err := json.Unmarshal(body, &l); err != nil {
-		return l, badRequest(fmt.Sprintf("the lock record is no JSON object of strings: %v", err))
+		return l, badRequest("the lock record is no JSON object of strings: %v", err)
 	}
 	return l, checkLockID(l.ID)
 }
@@ -60,7 +60,7 @@ func ParseLockInfo(body []byte) (LockInfo, error) {
 func checkCreated(body []byte) error {
 	var record struct{ Created *time.Time }
 	if err := json.Unmarshal(body, &record); err != nil {
-		return badRequest(fmt.Sprintf("the lock record's Created is no time, which clients could not read: %v", err))
+		return badRequest("the lock record's Created is no time, which clients could not read: %v", err)
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func checkLockID(id string) error {
 	case id == "":
 		return badRequest("the lock record has no ID")
 	case len(id) > maxLockID:
-		return badRequest(fmt.Sprintf("the lock ID is longer than %d bytes", maxLockID))
+		return badRequest("the lock ID is longer than %d bytes", maxLockID)
 	}
 	return nil
 }

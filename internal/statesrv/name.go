@@ -1,7 +1,6 @@
 package statesrv
 
 import (
-	"fmt"
 	"strings"
 )
 
@@ -21,13 +20,13 @@ func CheckName(name string) error {
 	case name == "":
 		return badRequest("the state's name is empty")
 	case len(name) > maxName:
-		return badRequest(fmt.Sprintf("the state's name has %d bytes; at most %d are possible", len(name), maxName))
+		return badRequest("the state's name has %d bytes; at most %d are possible", len(name), maxName)
 	case len(segments) > maxSegments:
-		return badRequest(fmt.Sprintf("state name %q has more than %d segments", name, maxSegments))
+		return badRequest("state name %q has more than %d segments", name, maxSegments)
 	}
 	for _, s := range segments {
 		if !validSegment(s) {
-			return badRequest(fmt.Sprintf("state name %q: each segment is 1 to %d letters, digits, dots, dashes or underscores and starts with no dot", name, maxSegment))
+			return badRequest("state name %q: each segment is 1 to %d letters, digits, dots, dashes or underscores and starts with no dot", name, maxSegment)
 		}
 	}
 	return nil

@@ -1,8 +1,10 @@
 package statesrv
 
 import (
+	"cmp"
 	"context"
 	"net/http"
+	"strings"
 	"time"
 )
 
@@ -35,7 +37,7 @@ func Record(next http.Handler, tell func(RequestRecord)) http.Handler {
 			tell(RequestRecord{
 				Method: r.Method, Path: r.URL.EscapedPath(), Route: routeOf(r.Pattern),
 				User: n.user, State: n.state, Addr: r.RemoteAddr, Agent: r.UserAgent(),
-				Status: out.status(), Sent: out.sent, Duration: time.Since(start),
+				Status: cmp.Or(out.code, http.StatusOK), Sent: out.sent, Duration: time.Since(start),
 			})
 		}()
 		next.ServeHTTP(out, r)
@@ -44,10 +46,8 @@ func Record(next http.Handler, tell func(RequestRecord)) http.Handler {
 
 // routeOf returns a pattern without its method.
 func routeOf(pattern string) string {
-	for i := range len(pattern) {
-		if pattern[i] == '/' {
-			return pattern[i:]
-		}
+	if i := strings.IndexByte(pattern, '/'); i >= 0 {
+		return pattern[i:]
 	}
 	return ""
 }
@@ -57,18 +57,12 @@ type note struct{ user, state string }
 
 type noteKey struct{}
 
-// noteOf returns the request's note. If the request is not being recorded, it returns a throwaway note.
-func noteOf(r *http.Request) *note {
-	if n, ok := r.Context().Value(noteKey{}).(*note); ok {
-		return n
-	}
-	return &note{}
-}
-
 // Identify tells [Record] who sent a request, and which state it is about.
-func Identify(r *http.Request, user, state string) { noteOf(r).identify(user, state) }
-
-func (n *note) identify(user, state string) { n.user, n.state = user, state }
+func Identify(r *http.Request, user, state string) {
+	if n, ok := r.Context().Value(noteKey{}).(*note); ok {
+		n.user, n.state = user, state
+	}
+}
 
 // recorder remembers the status and size of the response.
 type recorder struct {
@@ -88,14 +82,6 @@ func (r *recorder) Write(p []byte) (int, error) {
 	n, err := r.ResponseWriter.Write(p)
 	r.sent += int64(n)
 	return n, err
-}
-
-// status returns the status of the response. It is 200 if the handler did not set one.
-func (r *recorder) status() int {
-	if r.code == 0 {
-		return http.StatusOK
-	}
-	return r.code
 }
 
 // Unwrap lets http.ResponseController reach the underlying writer.

@@ -23,15 +23,12 @@ func (r *Refusal) Error() string { return r.Message }
 
 // refusalOf returns the refusal in err, or nil.
 func refusalOf(err error) *Refusal {
-	var r *Refusal
-	if errors.As(err, &r) {
-		return r
-	}
-	return nil
+	r, _ := errors.AsType[*Refusal](err)
+	return r
 }
 
-func badRequest(message string) *Refusal {
-	return &Refusal{Status: http.StatusBadRequest, Message: message}
+func badRequest(format string, args ...any) *Refusal {
+	return &Refusal{Status: http.StatusBadRequest, Message: fmt.Sprintf(format, args...)}
 }
 
 func conflict(format string, args ...any) *Refusal {

@@ -1,11 +1,11 @@
 package statesrv
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/captf/captf-runner/internal/text/jsonscan"
@@ -130,13 +130,10 @@ func withSerial(data []byte, old Version, serial uint64) (Document, []byte, erro
 	if err != nil || to == 0 {
 		return Document{}, nil, conflict("version %d has no serial", old.Number)
 	}
-	var b bytes.Buffer
-	b.Write(data[:from])
-	b.WriteString(strconv.FormatUint(serial, 10))
-	b.Write(data[to:])
-	doc, err := ParseDocument(b.Bytes())
+	data = slices.Concat(data[:from], strconv.AppendUint(nil, serial, 10), data[to:])
+	doc, err := ParseDocument(data)
 	if err == nil && (doc.Serial != serial || doc.Lineage != old.Lineage) {
 		err = conflict("version %d has its serial or lineage in several spellings: pull it, repair it, push it", old.Number)
 	}
-	return doc, b.Bytes(), err
+	return doc, data, err
 }
