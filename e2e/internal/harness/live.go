@@ -87,31 +87,28 @@ func Until(t *testing.T, what string, condition func() bool) {
 // Await waits for a condition. If the run ends before, the test fails.
 func (l *Live) Await(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	Until(t, what, func() bool {
-		select {
-		case <-l.Ended:
-			if !condition() {
-				t.Fatalf("the run ended before: %s\n%s", what, l.Outcome(t))
-			}
-		default:
+	Until(t, what, func() bool { return l.holds(t, what, condition) })
+}
+
+// holds returns the condition, and fails the test if the run has ended without it.
+func (l *Live) holds(t *testing.T, what string, condition func() bool) bool {
+	t.Helper()
+	select {
+	case <-l.Ended:
+		if !condition() {
+			t.Fatalf("the run ended before: %s\n%s", what, l.Outcome(t))
 		}
-		return condition()
-	})
+	default:
+	}
+	return condition()
 }
 
 // AwaitLong is like [Live.Await], but waits as long as the run lasts instead of one minute. A real provider starts
 // slowly on a busy machine.
 func (l *Live) AwaitLong(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	for !condition() {
-		select {
-		case <-l.Ended:
-			if !condition() {
-				t.Fatalf("the run ended before: %s\n%s", what, l.Outcome(t))
-			}
-			return
-		case <-time.After(100 * time.Millisecond):
-		}
+	for !l.holds(t, what, condition) {
+		time.Sleep(100 * time.Millisecond)
 	}
 }
 

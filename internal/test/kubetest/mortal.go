@@ -3,9 +3,8 @@ package kubetest
 import (
 	"errors"
 	"net/http"
-	"sync"
-
 	"slices"
+	"sync"
 
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"

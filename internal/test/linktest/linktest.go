@@ -29,14 +29,15 @@ func Check(t *testing.T, root string) {
 		if path.Ext(page) != ".md" {
 			return err
 		}
-		for _, m := range link.FindAllStringSubmatch(read(t, files, page), -1) {
+		text, err := fs.ReadFile(files, page)
+		for _, m := range link.FindAllStringSubmatch(string(text), -1) {
 			found++
 			target := path.Join(path.Dir(page), cmp.Or(m[1], path.Base(page)))
 			if err := Follow(files, target, m[2]); err != nil {
 				t.Errorf("%s: %v", page, err)
 			}
 		}
-		return nil
+		return err
 	})
 	if err != nil || found == 0 {
 		t.Errorf("%d links below %s, error %v", found, root, err)
@@ -53,15 +54,6 @@ func Follow(files fs.FS, target, heading string) error {
 		return fmt.Errorf("%s has no heading %s", target, heading)
 	}
 	return err
-}
-
-func read(t *testing.T, files fs.FS, page string) string {
-	t.Helper()
-	text, err := fs.ReadFile(files, page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
 }
 
 func anchors(page string) string {
