@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/function"
 )
 
 // Split splits the name of a configuration file into base and extension. For any other name ext is empty.
@@ -58,12 +59,33 @@ func Argument(body hcl.Body, name string) hcl.Expression {
 
 // Literal returns the value of an expression if it is a plain string, else an empty string. e may be nil.
 func Literal(e hcl.Expression) string {
+	text, _ := Text(e, nil)
+	return text
+}
+
+// Text is [Literal] for an expression that may call these functions. It also reports whether the value is a string.
+func Text(e hcl.Expression, functions map[string]function.Function) (string, bool) {
 	if e == nil {
-		return ""
+		return "", false
 	}
-	v, diags := e.Value(nil)
+	var ctx *hcl.EvalContext // without one, a string in JSON is no template
+	if functions != nil {
+		ctx = &hcl.EvalContext{Functions: functions}
+	}
+	v, diags := e.Value(ctx)
 	if diags.HasErrors() || !v.IsKnown() || v.IsNull() || v.Type() != cty.String {
-		return ""
+		return "", false
 	}
-	return v.AsString()
+	return v.AsString(), true
+}
+
+// OnString makes f a function for expressions.
+func OnString(f func(string) string) function.Function {
+	return function.New(&function.Spec{
+		Params: []function.Parameter{{Type: cty.String}},
+		Type:   function.StaticReturnType(cty.String),
+		Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) {
+			return cty.StringVal(f(args[0].AsString())), nil
+		},
+	})
 }

@@ -72,7 +72,7 @@ func (d *declarations) addSettings(body hcl.Body, file string) hcl.Diagnostics {
 		switch {
 		case block.Type == "backend" && d.backend == nil:
 			d.settings = block.Body
-			d.backend = &Backend{Type: block.Labels[0], Path: hclfile.Literal(hclfile.Argument(block.Body, "path")), Location: where}
+			d.backend = &Backend{Type: block.Labels[0], Location: where}
 		case block.Type == "cloud" && d.cloud == nil:
 			d.cloud = &where
 		case block.Type == "required_providers":
@@ -137,8 +137,8 @@ func plainlyFalse(e hcl.Expression) bool {
 // typeText returns a type constraint as it is written: an expression, or in JSON a string that
 // contains one.
 func typeText(e hcl.Expression, src []byte) string {
-	if v, diags := e.Value(nil); !diags.HasErrors() && v.IsKnown() && !v.IsNull() && v.Type().FriendlyName() == "string" {
-		return v.AsString()
+	if text, isString := hclfile.Text(e, nil); isString {
+		return text
 	}
 	if r := e.Range(); r.CanSliceBytes(src) {
 		return string(r.SliceBytes(src))

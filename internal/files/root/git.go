@@ -32,12 +32,11 @@ func AsksGit(dir string) string {
 	names, _ := list(dir) // the runtime reports what cannot be read
 	for _, name := range names {
 		src, _ := hclfile.Read(filepath.Join(dir, name))
-		body, _ := hclfile.Parse(src, name)
-		native, isNative := body.(*hclsyntax.Body)
+		body, isNative := native(src, name)
 		if !isNative {
 			continue
 		}
-		for _, block := range programsIn(native) {
+		for _, block := range programsIn(body) {
 			if asksGit(dir, string(block.Range().SliceBytes(src))) {
 				return fmt.Sprintf("%s:%d", name, block.Range().Start.Line)
 			}

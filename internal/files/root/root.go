@@ -41,7 +41,6 @@ type Module struct {
 // Backend is a declared backend.
 type Backend struct {
 	Type string // "kubernetes", "http", …
-	Path string // value of its path setting, if that is a plain string
 	Location
 }
 

@@ -11,6 +11,8 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/function"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // CheckSettings returns an error if the Terragrunt configuration in dir may name another module than dir as its source.
@@ -157,7 +159,7 @@ func objectsIn(expr hcl.Expression) (found []section) {
 		s := section{}
 		pairs, _ := hcl.ExprMap(object)
 		for _, pair := range pairs {
-			s[constantText(pair.Key)] = pair.Value
+			s[hclfile.Literal(pair.Key)] = pair.Value
 		}
 		found = append(found, s)
 	}
@@ -174,13 +176,9 @@ func isSameFolder(dir string, source hcl.Expression) bool {
 		Type: function.StaticReturnType(cty.String),
 		Impl: func([]cty.Value, cty.Type) (cty.Value, error) { return cty.StringVal(dir), nil },
 	})
-	v, diags := source.Value(&hcl.EvalContext{Functions: map[string]function.Function{"get_terragrunt_dir": ownDir}})
-	if diags.HasErrors() || v.Type() != cty.String || v.IsNull() || !v.IsKnown() {
-		return false
-	}
-	path := v.AsString()
+	path, isKnown := hclfile.Text(source, map[string]function.Function{"get_terragrunt_dir": ownDir})
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(dir, path)
 	}
-	return filepath.Clean(path) == dir
+	return isKnown && filepath.Clean(path) == dir
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/function"
 	"github.com/zclconf/go-cty/cty/function/stdlib"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // here is a marker at the start of an absolute path that is derived from the root module's directory, as by path.cwd.
@@ -137,14 +139,14 @@ func (s *scope) end(expr hcl.Expression) (known string) {
 // newFunctions returns the functions of which paths are commonly made.
 func (w *walker) newFunctions() map[string]function.Function {
 	return map[string]function.Function{
-		"abspath": onString(func(written string) string {
+		"abspath": hclfile.OnString(func(written string) string {
 			path, fixed := w.resolve(written + "/")
 			if fixed {
 				return written
 			}
 			return here + filepath.ToSlash(path)
 		}),
-		"dirname": onString(func(written string) string {
+		"dirname": hclfile.OnString(func(written string) string {
 			dir := path.Dir(written)
 			if strings.HasPrefix(dir, here) {
 				passed, _ := w.locate(dir)
@@ -152,8 +154,8 @@ func (w *walker) newFunctions() map[string]function.Function {
 			}
 			return dir
 		}),
-		"basename":   onString(path.Base),
-		"pathexpand": onString(func(written string) string { return written }),
+		"basename":   hclfile.OnString(path.Base),
+		"pathexpand": hclfile.OnString(func(written string) string { return written }),
 		"try":        tryfunc.TryFunc, "format": stdlib.FormatFunc, "join": stdlib.JoinFunc, "lookup": lookup,
 		"lower": stdlib.LowerFunc, "merge": stdlib.MergeFunc, "trimprefix": stdlib.TrimPrefixFunc, "trimsuffix": stdlib.TrimSuffixFunc,
 		"toset": stdlib.MakeToFunc(cty.Set(cty.DynamicPseudoType)),
@@ -162,17 +164,22 @@ func (w *walker) newFunctions() map[string]function.Function {
 
 // lookup is the function lookup, but returns an unknown value where cty's version fails. The runtime's version also
 // accepts a null default or none, so an error here would make try choose a fallback that the runtime does not.
-var lookup = function.New(&function.Spec{
-	VarParam: &function.Parameter{Type: cty.DynamicPseudoType, AllowNull: true},
-	Type:     function.StaticReturnType(cty.DynamicPseudoType),
-	Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) {
-		value, err := stdlib.LookupFunc.Call(args)
-		if err != nil {
-			return cty.DynamicVal, nil
-		}
-		return value, nil
-	},
-})
+var lookup = orUnknown(stdlib.LookupFunc.Call)
+
+// orUnknown returns a function that takes any arguments, and whose value is unknown if call fails.
+func orUnknown(call func([]cty.Value) (cty.Value, error)) function.Function {
+	return function.New(&function.Spec{
+		VarParam: &function.Parameter{Type: cty.DynamicPseudoType, AllowNull: true},
+		Type:     function.StaticReturnType(cty.DynamicPseudoType),
+		Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) {
+			value, err := call(args)
+			if err != nil {
+				return cty.DynamicVal, nil
+			}
+			return value, nil
+		},
+	})
+}
 
 // declare is a visitor for expressions. It defines each called function that is not implemented here as one that
 // returns an unknown value.
@@ -182,21 +189,7 @@ func (w *walker) declare(node hclsyntax.Node) hcl.Diagnostics {
 		return nil
 	}
 	if _, declared := w.functions[call.Name]; !declared {
-		w.functions[call.Name] = function.New(&function.Spec{
-			VarParam: &function.Parameter{Type: cty.DynamicPseudoType, AllowNull: true},
-			Type:     function.StaticReturnType(cty.DynamicPseudoType),
-			Impl:     func([]cty.Value, cty.Type) (cty.Value, error) { return cty.DynamicVal, nil },
-		})
+		w.functions[call.Name] = orUnknown(func([]cty.Value) (cty.Value, error) { return cty.DynamicVal, nil })
 	}
 	return nil
-}
-
-func onString(f func(string) string) function.Function {
-	return function.New(&function.Spec{
-		Params: []function.Parameter{{Type: cty.String}},
-		Type:   function.StaticReturnType(cty.String),
-		Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) {
-			return cty.StringVal(f(args[0].AsString())), nil
-		},
-	})
 }

@@ -33,10 +33,7 @@ func PrepareRestore(from string, chunks, resources int, dir *workdir.Dir) error 
 	if err != nil {
 		return fmt.Errorf("%w: restore another backup", err)
 	}
-	if err := os.WriteFile(dir.Restore(), state, 0o600); err != nil {
-		return failure.Workdir(err)
-	}
-	return nil
+	return failure.Workdir(os.WriteFile(dir.Restore(), state, 0o600))
 }
 
 // readRestore joins the chunks of a backup.

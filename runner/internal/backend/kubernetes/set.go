@@ -9,6 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/kube"
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -52,4 +53,14 @@ func (b *Backend) chunk(ctx context.Context, name string) ([]byte, error) {
 
 func (b *Backend) missing(name string) error {
 	return fmt.Errorf("%s: %w", b.where(name), fs.ErrNotExist)
+}
+
+// stateSecret returns the Secret with a part of the state, or nil if there is none.
+func (b *Backend) stateSecret(ctx context.Context, part int) (*kube.Secret, error) {
+	return b.state.Get(ctx, naming.StateSecret(b.suffix, part))
+}
+
+// sourceOf takes data for the only chunk of the state.
+func (b *Backend) sourceOf(data []byte) state.Source {
+	return state.Source{Suffix: b.suffix, Chunks: []state.Chunk{{Name: naming.StateSecret(b.suffix, 0), Data: data}}}
 }

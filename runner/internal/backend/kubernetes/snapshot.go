@@ -13,7 +13,6 @@ import (
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
-	"github.com/captf/captf-runner/runner/state"
 )
 
 // Snapshot returns the state as the runtime has written it, whoever holds its lock, or nil if there is none. It returns
@@ -33,7 +32,7 @@ func (b *Backend) Snapshot(ctx context.Context) ([]byte, error) {
 	if compressed == nil {
 		return nil, classified(err)
 	}
-	plain, err := state.Source{Suffix: b.suffix, Chunks: []state.Chunk{{Name: naming.StateSecret(b.suffix, 0), Data: compressed}}}.OpenUnlimited()
+	plain, err := b.sourceOf(compressed).OpenUnlimited()
 	if err != nil {
 		return nil, err
 	}

@@ -81,10 +81,7 @@ func (r *Root) UnlistOverride(backend string) error {
 		return nil
 	}
 	block := fmt.Appendf(nil, "terraform {\n  backend %q {}\n}\n", backend)
-	if err := errors.Join(os.WriteFile(filepath.Join(r.dir.Root, nativeOverride), block, 0o600), os.Remove(filepath.Join(r.dir.Root, root.OverrideName))); err != nil {
-		return failure.Workdir(err)
-	}
-	return nil
+	return failure.Workdir(errors.Join(os.WriteFile(filepath.Join(r.dir.Root, nativeOverride), block, 0o600), os.Remove(filepath.Join(r.dir.Root, root.OverrideName))))
 }
 
 // listsData reports whether a listing would find the backend's settings through a link to the data directory. They

@@ -73,10 +73,7 @@ func (r *Root) writePins() error {
 		text = fmt.Appendf(text, "\nprovider %q {\n  version = %q\n}\n", source, r.pins[source])
 	}
 	// The file is replaced, because it may be a link to the user's own.
-	if err := atomicfile.Write(r.dir.LockFile(), bytes.NewReader(text), 0o600); err != nil {
-		return failure.Workdir(err)
-	}
-	return nil
+	return failure.Workdir(atomicfile.Write(r.dir.LockFile(), bytes.NewReader(text), 0o600))
 }
 
 // mirrorHas reports whether a filesystem mirror has a version of a provider, as a folder or as an archive.

@@ -2,12 +2,12 @@ package providercache
 
 import (
 	"crypto/rand"
-	"crypto/sha256"
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 )
 
 // Evict removes the cache entries that were offered to init and no longer match their checksum, and returns their
@@ -42,16 +42,7 @@ func (c *Cache) Evict(failure string) (evicted []string, err error) {
 }
 
 func intact(dir, want string) bool {
-	got, err := checksum(dir, func(name string) ([]byte, error) {
-		file, err := os.Open(filepath.Join(dir, name))
-		if err != nil {
-			return nil, err
-		}
-		defer file.Close()
-		hash := sha256.New()
-		_, err = io.Copy(hash, file)
-		return hash.Sum(nil), err
-	})
+	got, err := checksum(dir, func(name string) ([]byte, error) { return workdir.Sum(filepath.Join(dir, name)) })
 	return err == nil && got == want
 }
 

@@ -25,8 +25,5 @@ func (d *Dir) PutBackConfigured() error {
 	if _, err := os.Lstat(d.configuredAside()); Absent(err) {
 		return nil
 	}
-	if err := os.Rename(d.configuredAside(), d.Configured()); err != nil {
-		return failure.Workdir(err)
-	}
-	return nil
+	return failure.Workdir(os.Rename(d.configuredAside(), d.Configured()))
 }

@@ -77,7 +77,11 @@ func File(err error, hint, full string) error {
 }
 
 // Workdir returns the error for a problem with the working directory. Launchers of other releases know its words.
+// It returns nil for nil.
 func Workdir(err error) error {
+	if err == nil {
+		return nil
+	}
 	if path, ok := err.(*fs.PathError); ok && path.Op == "openfdat" { // os.RemoveAll reports the name of a system call
 		err = &fs.PathError{Op: "open", Path: path.Path, Err: path.Err}
 	}
