@@ -154,8 +154,9 @@ resource "probe_file" "second" {
 	if err := os.RemoveAll(repository); err != nil {
 		t.Fatal(err)
 	}
-	o := f.Must(t, 0, "apply", append(asRoot, "--force-unlock", k.Holder(t))...)
-	harness.WantChanges(t, o, result.Changes{Add: 1})
+	asked := f.Must(t, result.ExitPerson, "apply", append(asRoot, "--force-unlock", k.Holder(t))...)
+	harness.RecoverAsTold(t, asked.Stderr, "--kubeconfig", k.Kubeconfig, "--dismiss", "module.m.probe_file.second")
+	harness.WantChanges(t, f.Must(t, 0, "apply", asRoot...), result.Changes{Add: 1})
 	harness.WantFile(t, f.Files+"/first", ".terraform/modules/m")
 	harness.WantFile(t, f.Files+"/second", ".terraform/modules/m")
 }

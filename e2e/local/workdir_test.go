@@ -114,8 +114,9 @@ func TestLocalRunBesideKilled(t *testing.T) {
 
 		f.Runtime.Path = real
 		f.Slow(t, "3s", false)
-		l := f.Start(t, "apply")
+		l := f.Start(t, "apply", defaultResult)
 		l.Says(t, harness.CreatingFirst)
+		awaitJournal(t, f, l)
 		l.Signal(t, syscall.SIGKILL)
 		gate.open(t)
 		<-first.Ended
@@ -138,7 +139,7 @@ func TestLocalRunTellsOfEarlier(t *testing.T) {
 		f.Slow(t, "0s", false)
 		for _, op := range []string{"plan", "plan", "apply"} {
 			o := resultOf(t, f, f.Run(t, op, defaultResult))
-			if o.Code != 0 || !strings.Contains(o.Stderr, "an earlier run may have left") || !strings.Contains(o.Stdout, "probe_file.first (create") {
+			if asks := o.Code == result.ExitPerson; asks != (op == "apply") || !strings.Contains(o.Stdout, "an earlier run may have left") || !strings.Contains(o.Stdout, "probe_file.first (create") {
 				t.Errorf("%s after the kill: exit %d, or it does not tell of the file\n%s", op, o.Code, o)
 			}
 			harness.WantInFlight(t, o, "probe_file.first")
@@ -179,8 +180,9 @@ func TestLocalRunnerKilled(t *testing.T) {
 		t.Parallel()
 		f := harness.New(t, runtime, harness.Backends["local"])
 		f.Slow(t, "3s", false)
-		l := f.Start(t, "apply")
+		l := f.Start(t, "apply", defaultResult)
 		l.Says(t, harness.CreatingFirst)
+		awaitJournal(t, f, l)
 		l.Signal(t, syscall.SIGKILL)
 		<-l.Ended // before that, the next run takes it for one that is working, and works next to it
 
@@ -206,9 +208,11 @@ func TestProviderLeftBehind(t *testing.T) {
 
 		f.Slow(t, "0s", false)
 		o := resultOf(t, f, f.Run(t, "apply", defaultResult, "--lock-timeout", "60"))
-		if o.Code != 0 || !strings.Contains(o.Stderr, "killed a provider left by a dead runtime") {
+		if o.Code != result.ExitPerson || !strings.Contains(o.Stderr, "killed a provider left by a dead runtime") {
 			t.Errorf("exit %d, or it does not tell of the provider\n%s", o.Code, o)
 		}
+		harness.RecoverAsTold(t, o.Stderr, "--dismiss", "probe_file.first")
+		f.Must(t, 0, "apply")
 		f.WantState(t, harness.Both...)
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -52,7 +53,7 @@ resource "terraform_data" "a" {
 			t.Errorf("want a question about only the slow action\n%s", o)
 		}
 	}
-	recoverAsTold(t, o, "--kubeconfig", s.kube.Kubeconfig) // the command has the answer
+	harness.RecoverAsTold(t, o.Stderr, "--kubeconfig", s.kube.Kubeconfig) // the command has the answer
 	if o := s.Must(t, 0, "apply"); *o.Result.Changes != (result.Changes{}) {
 		t.Errorf("want that the apply replaces nothing\n%s", o)
 	}

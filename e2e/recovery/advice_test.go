@@ -59,7 +59,7 @@ func TestImportToAnInstanceThatTheRootLacks(t *testing.T) {
 			s.Write(t, "main.tf", configMaps("named", 0, "name", "a", ""))
 			o := s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...)
 			harness.CheckText(t, o.Result.Error.Tail, []string{advice.Undeclared})
-			recoverAsTold(t, o, "--kubeconfig", s.kube.Kubeconfig, "--import", "kubernetes_config_map_v1.named[0]="+s.kube.Object.Namespace+"/a-0")
+			harness.RecoverAsTold(t, o.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--import", "kubernetes_config_map_v1.named[0]="+s.kube.Object.Namespace+"/a-0")
 			harness.CheckText(t, s.Must(t, result.ExitPerson, "apply").Result.Error.Tail, []string{advice.Undeclared})
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -26,7 +27,7 @@ resource "probe_file" "many" {
 	exist := made()
 	// The provider cannot search, so the destroy asks about the creates that may have begun.
 	o := f.Must(t, result.ExitPerson, "destroy", "--force-unlock", f.Backend.Holder(t), "--rescue-dir", t.TempDir())
-	recoverAsTold(t, o, append(files{Fixture: f}.access(), "--dismiss-unknown")...)
+	harness.RecoverAsTold(t, o.Stderr, append(files{Fixture: f}.access(), "--dismiss-unknown")...)
 	f.Must(t, 0, "destroy")
 	if o.Result.Document != "" {
 		o.Read(t, o.Result.Document)

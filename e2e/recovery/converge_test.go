@@ -4,8 +4,6 @@ package recovery
 
 import (
 	"maps"
-	"os/exec"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -112,25 +110,9 @@ resource "kubernetes_manifest" "m" {
 	if wantRecovery(t, o, result.Recovery{Imported: 1, Pending: 1, Due: true}); len(s.world(t)) != 2 {
 		t.Errorf("objects %v, want both", s.world(t))
 	}
-	recoverAsTold(t, o, "--kubeconfig", s.kube.Kubeconfig, "--import", "kubernetes_manifest.m=apiVersion=v1,kind=ConfigMap,namespace="+namespace+",name=m")
+	harness.RecoverAsTold(t, o.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--import", "kubernetes_manifest.m=apiVersion=v1,kind=ConfigMap,namespace="+namespace+",name=m")
 	s.Must(t, 0, "destroy")
 	s.wantConverged(t, 0)
-}
-
-var told = regexp.MustCompile("`captf (state recover [^`]*)`")
-
-// recoverAsTold runs the command that the log of a run names.
-func recoverAsTold(t *testing.T, o harness.Outcome, flags ...string) string {
-	t.Helper()
-	command := told.FindStringSubmatch(o.Stderr)
-	if command == nil {
-		t.Fatalf("the log names no command\n%s", o)
-	}
-	out, err := exec.Command(tools.Build(t, "./cmd/captf"), append(strings.Fields(command[1]), flags...)...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("%s: %v\n%s", command[1], err, out)
-	}
-	return string(out)
 }
 
 // The stored state still has the object that the killed run found gone, and made again.

@@ -87,7 +87,7 @@ func TestGeneratedNameThatTheShippedRoleCannotSearchFor(t *testing.T) {
 	s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...)
 	o := s.Must(t, result.ExitPerson, "destroy")
 	for name := range s.passwords(t) {
-		recoverAsTold(t, o, "--kubeconfig", s.kube.Kubeconfig, "--import", at+"="+s.kube.Object.Namespace+"/"+name)
+		harness.RecoverAsTold(t, o.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--import", at+"="+s.kube.Object.Namespace+"/"+name)
 	}
 	harness.WantChanges(t, s.Must(t, 0, "destroy"), result.Changes{Destroy: 1})
 	if left := s.passwords(t); len(left) > 0 {
@@ -200,7 +200,7 @@ ephemeral "random_password" "p" { length = 20 }`+secretWith("first", `name = "fi
 			secretWith("first", `name = "first"`, data+"\nlifecycle { ignore_changes = [data] }")+secretWith("second", `name = "second"`, data+after))
 		o := s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...)
 		must(t, s.kube.Server.Clientset().CoreV1().Secrets(s.kube.Object.Namespace).Delete(t.Context(), "first", metav1.DeleteOptions{}))
-		recoverAsTold(t, o, "--kubeconfig", s.kube.Kubeconfig, "--dismiss", first)
+		harness.RecoverAsTold(t, o.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--dismiss", first)
 		s.Must(t, 0, "apply")
 		wantEqual(t, s)
 	})

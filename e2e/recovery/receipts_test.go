@@ -175,7 +175,7 @@ func TestWithoutReceiptsAPersonIsAsked(t *testing.T) {
 	}
 	l.KillPod(t)
 	o := s.Must(t, result.ExitPerson, "destroy", s.nextJob(t)...)
-	recoverAsTold(t, o, "--kubeconfig", s.kube.Kubeconfig, "--import", "kubernetes_config_map_v1.named[0]="+s.kube.Object.Namespace+"/a-0")
+	harness.RecoverAsTold(t, o.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--import", "kubernetes_config_map_v1.named[0]="+s.kube.Object.Namespace+"/a-0")
 	s.Must(t, 0, "destroy")
 	s.wantConverged(t, 0)
 }

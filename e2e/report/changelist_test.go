@@ -5,7 +5,6 @@ package report
 import (
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -126,11 +125,7 @@ func TestChangeListOfLocalRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		open()
-		f.Must(t, result.ExitPerson, "apply")
-		journal := filepath.Join(f.Dir, ".captf", "config.journal")
-		if out, err := exec.Command(tools.Build(t, "./cmd/captf"), "state", "recover", "--file", journal, "--dismiss", "probe_file.first").CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
+		harness.RecoverAsTold(t, f.Must(t, result.ExitPerson, "apply").Stderr, "--dismiss", "probe_file.first")
 		f.Must(t, 0, "apply")
 		if left, err := os.ReadDir(results); err != nil || len(left) != 0 {
 			t.Errorf("%s has %v, %v", results, left, err)

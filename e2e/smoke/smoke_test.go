@@ -26,7 +26,10 @@ func TestMainJob(t *testing.T) {
 	apply.KillPod(t)
 	open()
 	f.Must(t, 3, "apply", "--lock-timeout", "0")
-	f.Must(t, 0, "apply", "--force-unlock", cluster.Holder(t))
+	// The test provider gives no receipts, so only a person can say that the create has left nothing.
+	asked := f.Must(t, 4, "apply", "--force-unlock", cluster.Holder(t))
+	harness.RecoverAsTold(t, asked.Stderr, "--kubeconfig", cluster.Kubeconfig, "--dismiss", "probe_file.second[0]")
+	f.Must(t, 0, "apply")
 	f.WantState(t, harness.Both...)
 
 	harness.Overwrite(t, first, "changed by hand")

@@ -3,11 +3,13 @@
 package torture
 
 import (
-	"os/exec"
 	"path/filepath"
+	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // next starts an ordinary run like a controller. The pod of the run before has ended, so a lock
@@ -26,8 +28,7 @@ func (tr *trial) next() ending {
 // restart starts the same container again in its pod, like restartPolicy OnFailure: in the same
 // working directory and with the same arguments. Nobody hands down a lock.
 func (tr *trial) restart() ending {
-	file := filepath.Join(tr.dir, "restart.json")
-	return tr.succeed("restart", tr.command(tr.task.op(), tr.workdir(), file, tr.flags()...), file)
+	return tr.succeed("restart", tr.task.op(), tr.workdir(), tr.flags()...)
 }
 
 // staleLock returns the flags that hand down a lock whose holder is dead.
@@ -70,22 +71,48 @@ func (tr *trial) ordinary(name string, flags ...string) ending {
 
 func (tr *trial) succeedIn(op, name string, flags ...string) ending {
 	tr.t.Helper()
-	file := filepath.Join(tr.dir, name+".json")
-	return tr.succeed(name, tr.command(op, filepath.Join(tr.dir, name), file, append(flags, "--lock-timeout", "60")...), file)
+	return tr.succeed(name, op, filepath.Join(tr.dir, name), append(flags, "--lock-timeout", "60")...)
 }
 
-// succeed runs a command that must succeed.
-func (tr *trial) succeed(name string, cmd *exec.Cmd, file string) ending {
+// succeed runs a command that must succeed. If it asks about an interrupted create, it must do so after the answer.
+func (tr *trial) succeed(name, op, workdir string, flags ...string) ending {
 	tr.t.Helper()
-	j := start(tr.t, cmd, tr.does.restart, filepath.Join(tr.dir, name+".log"))
+	e := tr.runToEnd(name, op, workdir, flags)
+	if e.code == result.ExitPerson && strings.Contains(e.log, "may have left an object") {
+		tr.answer(e.log)
+		e = tr.runToEnd(name+"-answered", op, workdir, flags)
+	}
+	if e.code != 0 || e.result == nil || !e.result.Succeeded() {
+		tr.t.Errorf("the %s run: exit %d, result %s\n%s", name, e.code, e.document, e.log)
+	}
+	return e
+}
+
+func (tr *trial) runToEnd(name, op, workdir string, flags []string) ending {
+	tr.t.Helper()
+	file := filepath.Join(tr.dir, name+".json")
+	j := start(tr.t, tr.command(op, workdir, file, flags...), tr.does.restart, filepath.Join(tr.dir, name+".log"))
 	select {
 	case <-j.gone:
 	case <-time.After(endTimeout):
 		tr.t.Fatalf("the %s run goes on:\n%s", name, j.log())
 	}
-	e := tr.ending(j, file)
-	if e.code != 0 || e.result == nil || !e.result.Succeeded() {
-		tr.t.Errorf("the %s run: exit %d, result %s\n%s", name, e.code, e.document, e.log)
+	return tr.ending(j, file)
+}
+
+// answer does what a person would, since the test provider gives no receipts: it imports the files that exist and that
+// the state lacks, and dismisses the other creates.
+func (tr *trial) answer(log string) {
+	tr.t.Helper()
+	flags := []string{"--dismiss-unknown"}
+	if k, ok := tr.store.(*kubeStore); ok {
+		flags = append(flags, "--kubeconfig", k.Kubeconfig)
 	}
-	return e
+	now := tr.account()
+	for _, o := range objects {
+		if now.made[o] > now.known[o] && strings.Contains(log, "--import "+o.address+"=") {
+			flags = append(flags, "--import", o.address+"="+filepath.Join(tr.files, o.name))
+		}
+	}
+	harness.RecoverAsTold(tr.t, log, flags...)
 }
