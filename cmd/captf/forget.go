@@ -23,38 +23,47 @@ type forgetFlags struct {
 	yes bool
 }
 
+func (f *forgetFlags) addTo(c *cobra.Command) *cobra.Command {
+	f.flags(c)
+	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
+	return c
+}
+
 func (a *app) newStateForgetCommand() *cobra.Command {
 	flags := &forgetFlags{}
 	c := &cobra.Command{
 		Use: "forget STACK", Short: "Give up the state of a stack, and leave its resources as they are",
 		Long: `Give up the state of a stack after you have copied it to another stack or backend. This backs up the state, and then
 deletes it with the stack's Jobs and recorded roots. It touches no resource, and no state in a root's own backend.
-Afterwards the name is new, so another apply would create everything again.`,
+Afterwards the name is new, so another apply would create everything again. state purge deletes what is left.`,
 		Args: flags.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error { return a.forget(c.Context(), flags, args) },
 	}
-	flags.flags(c)
-	c.Flags().BoolVar(&flags.yes, "yes", false, "do not ask")
-	return c
+	return flags.addTo(c)
+}
+
+// forgetRequest finds the stack that the command line names. It also returns the stack's name for messages.
+func (a *app) forgetRequest(ctx context.Context, flags *forgetFlags, args []string) (_ *cluster, r forget.Request, name string, _ error) {
+	cl, o, suffix, err := a.storedState(ctx, &flags.objectFlags, args)
+	if err != nil {
+		return nil, r, "", err
+	}
+	r = forget.Request{Stack: byhand.Stack{Clients: cl.Clients, Object: o, Suffix: suffix, Captf: cl.captf}, Kubectl: cl.kubectl}
+	if r.Misplaced() {
+		r.Target = shell.Join("--suffix", suffix, "-n", o.Namespace)
+		return cl, r, "the suffix " + suffix, nil
+	}
+	r.Target = shell.Join(cl.name(o), "-n", o.Namespace)
+	r.Object.Cluster, err = cl.inventory().ClusterOfNextJob(ctx, o)
+	return cl, r, cl.name(o), err
 }
 
 func (a *app) forget(ctx context.Context, flags *forgetFlags, args []string) error {
-	cl, o, suffix, err := a.storedState(ctx, &flags.objectFlags, args)
+	cl, r, name, err := a.forgetRequest(ctx, flags, args)
 	if err != nil {
 		return err
 	}
-	r := forget.Request{Stack: byhand.Stack{Clients: cl.Clients, Object: o, Suffix: suffix, Captf: cl.captf}, Kubectl: cl.kubectl}
-	name := cl.name(o)
-	r.Target = shell.Join(name, "-n", o.Namespace)
-	if r.Misplaced() {
-		name = "the suffix " + suffix
-		r.Target = shell.Join("--suffix", suffix, "-n", o.Namespace)
-	} else {
-		r.Object.Cluster, err = cl.inventory().ClusterOfNextJob(ctx, o)
-		if err != nil {
-			return err
-		}
-	}
+	o := r.Object
 	present, err := r.Look(ctx)
 	switch {
 	case err != nil:
@@ -68,7 +77,7 @@ func (a *app) forget(ctx context.Context, flags *forgetFlags, args []string) err
 	for _, line := range describeForgetting(name, present) {
 		a.note(line)
 	}
-	if err := a.consentToForget(ctx, flags, r); err != nil {
+	if err := a.consent(ctx, flags, r, "forget", "Forget this state?", "nothing was forgotten"); err != nil {
 		return err
 	}
 	kept, err := r.Do(ctx, present)
@@ -82,19 +91,21 @@ func (a *app) forget(ctx context.Context, flags *forgetFlags, args []string) err
 	return err
 }
 
-func (a *app) consentToForget(ctx context.Context, flags *forgetFlags, r forget.Request) error {
+// consent asks the question of a subcommand of captf state. Unless the user agrees, it returns an error that starts
+// with the text refused.
+func (a *app) consent(ctx context.Context, flags *forgetFlags, r forget.Request, subcommand, question, refused string) error {
 	if flags.yes {
 		return nil
 	}
 	if !cmdline.Keyboard(a.streams.In) {
-		command := r.Captf + " state forget " + r.Target
+		command := r.Captf + " state " + subcommand + " " + r.Target
 		if flags.cluster != "" {
 			command += " --cluster-name " + shell.Quote(flags.cluster)
 		}
-		return fmt.Errorf("nothing was forgotten, because there is no terminal to ask on: to consent, run `%s --yes`", command)
+		return fmt.Errorf("%s, because there is no terminal to ask on: to consent, run `%s --yes`", refused, command)
 	}
-	if !a.confirms(ctx, "Forget this state? Only yes is accepted: ") {
-		return errors.New("nothing was forgotten")
+	if !a.confirms(ctx, question+" Only yes is accepted: ") {
+		return errors.New(refused)
 	}
 	return nil
 }

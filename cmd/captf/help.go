@@ -34,6 +34,7 @@ var examples = map[string][]string{
 	"state forget":  {"state forget prod", "state forget --suffix SUFFIX --yes"},
 	"state ls":      {"state ls", "state ls -A"},
 	"state pull":    {"state pull prod", "state pull prod@12"},
+	"state purge":   {"state purge prod"},
 	"state push":    {"state push prod terraform.tfstate"},
 	"state recover": {"state recover prod", "state recover prod --import aws_vpc.main=vpc-0a1b2c3d", "state recover prod --dismiss aws_vpc.main"},
 	"state rescue":  {"state rescue prod"},

@@ -24,7 +24,8 @@ import (
 
 func (a *app) newStateCommand() *cobra.Command {
 	return a.group("state", "List, show, copy and compare states",
-		a.newStateListCommand(), a.newStateShowCommand(), a.newStatePullCommand(), a.newStatePushCommand(), a.newStateForgetCommand(), a.newStateExplainCommand(), a.newStateDiffCommand(),
+		a.newStateListCommand(), a.newStateShowCommand(), a.newStatePullCommand(), a.newStatePushCommand(), a.newStateForgetCommand(), a.newStatePurgeCommand(),
+		a.newStateExplainCommand(), a.newStateDiffCommand(),
 		a.newBackupCommand(), a.newCopiesCommand("backups", "List the copies that a state can be restored from", nil),
 		a.newRescueCommand(), a.newRecoverCommand())
 }

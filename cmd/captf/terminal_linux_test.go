@@ -57,3 +57,35 @@ func TestForgetTakesOnlyYes(t *testing.T) {
 		}
 	}
 }
+
+// onPrompt is a screen that calls its function when a question appears.
+type onPrompt func()
+
+func (f onPrompt) Write(text []byte) (int, error) {
+	if strings.Contains(string(text), "Only yes") {
+		f()
+	}
+	return len(text), nil
+}
+
+func TestPurgeTakesOnlyYesAndLooksAgain(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		answer        string
+		used, deletes bool
+	}{{answer: "y"}, {answer: "yes", used: true}, {answer: "yes", deletes: true}} {
+		c := forgotten(t, statetest.New(t, kubetest.Shared(t)))
+		keyboard, master := openTerminal(t)
+		screen := onPrompt(func() {
+			if tt.used {
+				c.Put(t, statetest.Gzip([]byte(document(8))))
+			}
+			fmt.Fprintln(master, tt.answer)
+		})
+		a := &app{name: "captf", streams: streams{In: keyboard, Out: screen, ErrOut: screen}, flags: newConfigFlags(), getenv: os.Getenv}
+		a.run(t.Context(), []string{"state", "purge", "worker-0", "--kubeconfig", purger(t, c).kubeconfig})
+		if slices.Contains(secretNames(t, c), naming.BackupSecret(c.Suffix, 7, 0)) == tt.deletes {
+			t.Errorf("%+v leaves %v", tt, secretNames(t, c))
+		}
+	}
+}

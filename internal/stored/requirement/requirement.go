@@ -1,6 +1,6 @@
 // Package requirement stores that a stack requires an approval for each apply and destroy.
 //
-// The requirement is an empty Secret. It has no owner, and nothing but [Store.Lift] removes it, so it outlasts a destroy.
+// The requirement is an empty Secret. It has no owner, and only [Store.Lift] and captf state purge remove it, so it outlasts a destroy.
 package requirement
 
 import (
@@ -22,8 +22,8 @@ const (
 	// AnnotationLifts is an annotation of a Job. Its value is the UID of a requirement's Secret, which is to be removed
 	// if the Job succeeds.
 	AnnotationLifts = "captf.io/lifts-require-approval"
-	// label marks the Secret. Its value is the suffix of the state.
-	label = "captf.io/require-approval"
+	// Label marks the Secret. Its value is the suffix of the state.
+	Label = "captf.io/require-approval"
 )
 
 // Store reads, sets and lifts one stack's requirement of an approval.
@@ -52,7 +52,7 @@ func (s Store) Set(ctx context.Context) error {
 	if err != nil || uid != "" {
 		return err
 	}
-	meta := metav1.ObjectMeta{Name: s.name(), Labels: map[string]string{label: s.Suffix, naming.LabelMove: ""}}
+	meta := metav1.ObjectMeta{Name: s.name(), Labels: map[string]string{Label: s.Suffix, naming.LabelMove: ""}}
 	_, err = s.Secrets.Create(ctx, &corev1.Secret{ObjectMeta: meta}, metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("store that the stack requires an approval: create secret %s: %w", s.name(), err)

@@ -1,5 +1,5 @@
 // Package forget implements captf state forget. It deletes the state of a stack without touching a resource, so that
-// the stack's name is new again.
+// the stack's name is new again. purge.go has captf state purge, which deletes what is left afterwards.
 //
 // [Request.Look] reads what exists, verdict.go decides whether it may go, and [Request.Do] removes it. A state is
 // misplaced if it is stored under another suffix than the stack's Jobs use, as after a restore from another namespace.
