@@ -19,6 +19,8 @@ import (
 type runView struct {
 	ID string `json:"id"`
 	history.Run
+	// Command hides the stored form. Only captf status sets it, to a command line.
+	Command string `json:"command,omitempty"`
 }
 
 // reasonOnlyLog is the reason given to a run of a user's own Job that has left a log but no entry in the history, as
@@ -153,27 +155,31 @@ func (v runView) outcome() string {
 	return fmt.Sprintf("%s (%s)", v.Outcome, v.Reason)
 }
 
-// changes returns the cell for the column CHANGES: the run's counts, and how many objects its recovery has imported.
+// changes returns the cell for the column CHANGES: "+added ~changed -destroyed", and what else the run has done.
 func (v runView) changes() string {
-	if v.Recovered == 0 {
-		return v.counts()
+	c, known := v.counts()
+	var cells []string
+	if known {
+		cells = append(cells, fmt.Sprintf("+%d ~%d -%d", c.Add, c.Change, c.Destroy))
 	}
-	return strings.TrimPrefix(fmt.Sprintf("%s, %d imported", v.counts(), v.Recovered), ", ")
+	for i, n := range []int{c.Import + v.Recovered, c.Move, c.Forget} {
+		if n > 0 {
+			cells = append(cells, fmt.Sprint(n, []string{" imported", " moved", " forgotten"}[i]))
+		}
+	}
+	return strings.Join(cells, ", ")
 }
 
-// counts returns "+added ~changed -destroyed" for what a run has done, or for what a plan or a drift check has found. A
-// replacement counts as one resource added and one destroyed, as it does in Terraform.
-func (v runView) counts() string {
-	var c result.Changes
-	switch {
+// counts returns what a run has done, or what a plan or a drift check has found. A replacement counts as one resource
+// added and one destroyed, as it does in Terraform.
+func (v runView) counts() (c result.Changes, known bool) {
+	switch p, d := v.Plan, v.Drift; {
 	case v.Changes != nil:
-		c = *v.Changes
-	case v.Plan != nil && v.Op == naming.Plan:
-		c = result.Changes{Add: v.Plan.Create + v.Plan.Replace, Change: v.Plan.Update, Destroy: v.Plan.Delete + v.Plan.Replace}
-	case v.Drift != nil:
-		c = result.Changes{Add: v.Drift.Create + v.Drift.Replace, Change: v.Drift.Update, Destroy: v.Drift.Delete + v.Drift.Replace}
-	default:
-		return ""
+		return *v.Changes, true
+	case p != nil && v.Op == naming.Plan:
+		return result.Changes{Add: p.Create + p.Replace, Change: p.Update, Destroy: p.Delete + p.Replace, Import: p.Import, Move: p.Move, Forget: p.Forget}, true
+	case d != nil:
+		return result.Changes{Add: d.Create + d.Replace, Change: d.Update, Destroy: d.Delete + d.Replace}, true
 	}
-	return fmt.Sprintf("+%d ~%d -%d", c.Add, c.Change, c.Destroy)
+	return c, false
 }

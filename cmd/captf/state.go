@@ -17,6 +17,7 @@ import (
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/state/trust"
 	"github.com/captf/captf-runner/internal/text/plural"
+	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 	"github.com/captf/captf-runner/runner/state/chunks"
@@ -260,8 +261,12 @@ func (v stateView) rows() [][]string {
 	if s.Resources != nil {
 		rows = append(rows, []string{"resources", strconv.Itoa(*s.Resources)}, []string{"outputs", outputNames(s.Outputs)})
 	}
+	hash := s.InputsHash
+	if hash == launch.PartialInputs {
+		hash = "none: only a controller's complete apply records one"
+	}
 	return append(rows, []string{"bytes", fmt.Sprintf("%d, compressed %d, in %d", s.Bytes, s.CompressedSize, s.Chunks) + plural.Of(" Secret", s.Chunks)},
-		[]string{"inputs hash", s.InputsHash})
+		[]string{"inputs hash", hash})
 }
 
 func outputNames(outputs []outputView) string {

@@ -34,6 +34,11 @@ type statusView struct {
 	// has succeeded.
 	Unfinished *runView `json:"unfinished,omitempty"`
 	Applied    *runView `json:"applied,omitempty"`
+	// Repeated has the earlier applies whose inputs Applied has taken with --recorded, newest first. Only the status of
+	// one stack has it.
+	Repeated []*runView `json:"repeated,omitempty"`
+	// Approve is the command that carries out the plan that waits.
+	Approve string `json:"approve,omitempty"`
 	// InDoubt has the resources whose updates were interrupted, and that a person has to check.
 	InDoubt []string `json:"updatesInDoubt,omitempty"`
 	// Problem says why the history cannot be read. The other fields then go by the Jobs alone.
@@ -79,6 +84,9 @@ func (a *app) newStatusCommand() *cobra.Command {
 				return err
 			}
 			return a.print(out, views, func() error {
+				if len(args) == 1 && !out.noHeaders {
+					return cmp.Or(a.statusTable(out, views, all), a.printCommands(views[0]))
+				}
 				if len(wrapped) == 0 {
 					return a.statusTable(out, views, all)
 				}
@@ -115,7 +123,12 @@ func (cl *cluster) statusOfOne(ctx context.Context, arg string) ([]statusView, e
 	if err != nil {
 		return nil, err
 	}
-	return cl.statusOf(ctx, stack)
+	cl.typed = arg
+	views, err := cl.statusOf(ctx, stack)
+	if err != nil {
+		return nil, err
+	}
+	return views, cl.addRepeated(ctx, stack, &views[0])
 }
 
 func (cl *cluster) statusOf(ctx context.Context, stacks ...*inventory.Stack) ([]statusView, error) {
@@ -129,7 +142,14 @@ func (cl *cluster) statusOf(ctx context.Context, stacks ...*inventory.Stack) ([]
 		if err != nil {
 			return nil, err
 		}
-		views = append(views, viewStatus(s, st))
+		v := viewStatus(s, st)
+		if v.Applied != nil {
+			v.Applied.Command = cl.line(s, commandOf(v.Applied.Run))
+		}
+		if st.Waits == history.Approval && st.Cause != nil && st.Cause.Plan != nil {
+			v.Approve = cl.approving(s, *st.Cause, st.Cause.Plan.Hash)
+		}
+		views = append(views, v)
 	}
 	if err := cl.addDoubts(ctx, views); err != nil {
 		return nil, err

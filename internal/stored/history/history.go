@@ -86,6 +86,8 @@ func (h History) With(runs ...Run) History {
 			all = append(all, r)
 		case r.stage() > all[i].stage():
 			all[i] = r
+		case all[i].Command == "": // an older launcher has recorded the run
+			all[i].Command = r.Command
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Run) int { return a.Started.Compare(b.Started) })

@@ -27,7 +27,7 @@ func NewPlain(uid string, op naming.Op, plain Plain, now time.Time) Run {
 	scope := plain.Scope
 	plain.Scope = naming.Scope{Destroy: scope.Destroy, Replace: shorten(scope.Replace), Command: shorten(scope.Command)}
 	return Run{
-		UID: uid, Op: op, Targeted: scope.Targeted(), Targets: digestTargets(scope), Plain: &plain,
+		UID: uid, Op: op, Targeted: scope.Targeted(), Targets: digestTargets(scope), Replaces: len(scope.Replace) > 0, Plain: &plain,
 		Started: now.UTC().Truncate(time.Second), Outcome: Running, // whole seconds, like the times of a Job
 	}
 }

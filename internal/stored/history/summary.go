@@ -58,11 +58,22 @@ func Summarize(runs, jobs []Run) Summary {
 	if len(open) > 0 {
 		s.Unfinished = open[0]
 	}
-	s.Waits, s.Cause = waits(jobs, newest(runs, decidesChange), s.Unfinished)
+	change := newest(runs, decidesChange)
+	if plan := newest(runs, hasOp(naming.Plan)); plan != nil && change.lacksReplaceOf(plan) {
+		change = plan
+	}
+	s.Waits, s.Cause = waits(jobs, change, s.Unfinished)
 	if s.Waits != Restore {
 		s.Incident = incidentOf(runs, s.Unfinished)
 	}
 	return s
+}
+
+// lacksReplaceOf reports whether r was refused with the unused hash of a plan whose --replace it lacks. That plan still
+// waits.
+func (r Run) lacksReplaceOf(plan *Run) bool {
+	isUnused := r.Outcome == planChanged && r.Plan != nil && r.Plan.Hash != ""
+	return isUnused && plan.Replaces && !r.Replaces && plan.Plan != nil && plan.Plan.Hash == r.Approved
 }
 
 // waits returns what a person has to do first, and for which run. The parameter change is the newest apply, destroy,

@@ -7,7 +7,9 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/state"
 )
 
@@ -34,6 +36,20 @@ func TestOnlyAWorkspaceThatCanStartNoJobHasAProblem(t *testing.T) {
 		s := Observed{Conditions: []metav1.Condition{{Type: launch.ConditionReady, Status: "False", Reason: reason}}}
 		if got := s.ofConditions(nil)[0].Level; got != want {
 			t.Errorf("%s is %s, want %s", reason, got, want)
+		}
+	}
+}
+
+func TestDriftIsUndoneByWhoeverHasApplied(t *testing.T) {
+	for want, s := range map[string]Observed{
+		"--recorded":                       {Summary: history.Summary{Applied: &history.Run{Command: "{}"}}},
+		"--overwrite captf.io/apply-now=1": {Conditions: []metav1.Condition{{Type: launch.ConditionReady}}},
+		"captf logs":                       {Summary: history.Summary{Applied: &history.Run{Plain: &history.Plain{}}}},
+	} {
+		s.Captf = "captf"
+		screen := Screen([]Finding{s.foundDrift(&history.Run{UID: "1", Drift: &result.Drift{}})}, 0)
+		if !strings.Contains(screen, want) || strings.Contains(screen, "To undo") == (want == "captf logs") {
+			t.Errorf("want %s:\n%s", want, screen)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/advice"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -68,7 +69,18 @@ func hasFoundDrift(check *history.Run) bool {
 func (s Observed) foundDrift(check *history.Run) Finding {
 	d := check.Drift
 	counts := result.Plan{Create: d.Create, Update: d.Update, Replace: d.Replace, Delete: d.Delete}
-	return Finding{Level: Note, Next: s.whatHappened(check), Text: check.Name() + " found drift, which an apply would undo: " + counts.Summary()}
+	f := Finding{Level: Note, Next: s.whatHappened(check), Text: check.Name() + " found drift, which an apply would undo: " + counts.Summary()}
+	var undo string
+	switch applied := s.Summary.Applied; {
+	case applied != nil && applied.Command != "":
+		undo = s.command("launch apply", "--recorded")
+	case len(s.Conditions) > 0:
+		undo = fmt.Sprintf("%s annotate workspace %s -n %s --overwrite %s=%s", s.Kubectl, s.Object.Name, s.Object.Namespace, launch.AnnotationApplyNow, shell.Quote(check.ID()))
+	default:
+		return f
+	}
+	f.Steps = []next.Part{{Commands: []string{f.Next}, Role: next.Look}, {Text: "To undo it:", Commands: []string{undo}, Role: next.Choice}}
+	return f
 }
 
 // whatHappened returns a command that shows the outcome or the log of a run, even if its Job is gone.

@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/stored/requirement"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -50,7 +53,15 @@ func (r *Request) unapproved(op naming.Op) error {
 // --require-approval. With the value false, it arranges that a successful apply removes the requirement.
 func (r *Request) takeRequirement(ctx context.Context, e Env, o *Options) error {
 	r.requiresApproval = o.requireApproval
-	if err := r.CheckApproval(ctx, r.Object.desired); err != nil {
+	err := r.CheckApproval(ctx, r.Object.desired)
+	if errors.Is(err, ErrUnapproved) && o.op == naming.Destroy {
+		// Without a state no plan can be made, so let the launcher say what there is to destroy.
+		_, unread := r.requirement().Secrets.Get(ctx, naming.StateSecret(naming.Suffix(r.Object.id), 0), metav1.GetOptions{})
+		if absent.Is(unread) {
+			return nil
+		}
+	}
+	if err != nil {
 		return err
 	}
 	if o.op == naming.Apply && !o.dryRun {
