@@ -16,7 +16,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// The README and the runner's page show the same command, which this test pastes into a shell.
+// The README links to the first command of the runner's page, which this test pastes into a shell.
 func TestCommandOfTheReadme(t *testing.T) {
 	t.Parallel()
 	read := func(path ...string) string {
@@ -26,11 +26,8 @@ func TestCommandOfTheReadme(t *testing.T) {
 		}
 		return string(text)
 	}
-	_, rest, _ := strings.Cut(read(tools.Root(t), "README.md"), "A controller passes the backend's flags")
+	rest := read(tools.Root(t), "docs", "reference", "runner.md")
 	command := strings.Split(rest, "```")[1]
-	if !strings.Contains(read(tools.Root(t), "docs", "reference", "runner.md"), command) {
-		t.Errorf("docs/reference/runner.md lacks%s", command)
-	}
 
 	tofu := tools.Default(t, "tofu").Runtime
 	f, k := harness.ClusterFixture(t, tofu)
@@ -45,7 +42,7 @@ func TestCommandOfTheReadme(t *testing.T) {
 	dry.Dir, dry.Env = shell.Dir, shell.Env
 	shown := regexp.QuoteMeta(here.Replace(strings.TrimPrefix(strings.Split(rest, "```")[3], "text\n")))
 	if out, err := dry.Output(); err != nil || !regexp.MustCompile("^"+strings.ReplaceAll(shown, "…", ".*")+"$").Match(out) {
-		t.Errorf("the README shows another dry run: %v\n%s", err, out)
+		t.Errorf("the page shows another dry run: %v\n%s", err, out)
 	}
 	if out, err := shell.CombinedOutput(); err != nil || strings.Contains(string(out), "level=WARN") {
 		t.Fatalf("%v\n%s", err, out)
