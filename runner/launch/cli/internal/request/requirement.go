@@ -54,8 +54,8 @@ func (r *Request) unapproved(op naming.Op) error {
 func (r *Request) takeRequirement(ctx context.Context, e Env, o *Options) error {
 	r.requiresApproval = o.requireApproval
 	err := r.CheckApproval(ctx, r.Object.desired)
-	if errors.Is(err, ErrUnapproved) && o.op == naming.Destroy {
-		// Without a state no plan can be made, so let the launcher say what there is to destroy.
+	if errors.Is(err, ErrUnapproved) && o.op == naming.Destroy && o.image == "" {
+		// Without a state no image is recorded for the advised plan, so let the launcher say what there is to destroy.
 		_, unread := r.requirement().Secrets.Get(ctx, naming.StateSecret(naming.Suffix(r.Object.id), 0), metav1.GetOptions{})
 		if absent.Is(unread) {
 			return nil
