@@ -51,3 +51,24 @@ resource "terraform_data" "world" { input = fileexists("` + dataDir + `/changed"
 	s.captfSays(t, "launch apply prod --recorded --auto-approve", "0 added, 1 changed")
 	passes("repaired")
 }
+
+func TestDoctorsAnnotationRepairsAWorkspace(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t)
+	kubectlIn(t, filesWorkspace, "-n", w.object.Namespace, "apply", "-f", "-")
+	w.await("Ready", "Applied")
+	if err := os.Remove(filepath.Join(w.data, "a")); err != nil {
+		t.Fatal(err)
+	}
+	w.change(`{"driftEvery":"5s"}`)
+	w.await("Drifted", `probe_file.named["a"]`)
+	w.change(`{"driftEvery":"1h"}`)
+	w.captfSays(t, "doctor files", "annotate workspace files -n "+w.object.Namespace+" --overwrite captf.io/apply-now=")
+	w.kubectl("annotate", "workspace", "files", "--overwrite", "captf.io/apply-now=1")
+	w.await("Drifted", "NotChecked")
+	w.await("Ready", "Applied")
+	w.holds(map[string]string{"a": "one", "b": "one"})
+	if applies := strings.Fields(w.kubectl("get", "jobs", "-l", "captf.io/op=apply", "-o", "name")); len(applies) != 2 {
+		t.Errorf("the applies are %v", applies)
+	}
+}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/requirement"
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -88,7 +89,8 @@ func TestRecordedApplyUndoesDrift(t *testing.T) {
 		s.launch(2, "apply", "only with --recorded")
 		s.check(os.Remove(filepath.Join(s.dir, "main.tf")))
 		s.check(os.Remove(filepath.Join(world, "reached")))
-		s.launch(5, "drift --fail-on-drift")
+		nightly := kubetest.Shared(s).Kubeconfig(s, s.object.Namespace, kubetest.ManifestRules(s, "examples/launch-drift-cronjob.yaml")["captf-drift"])
+		p.wantSaid("KUBECONFIG="+nightly+" captf launch drift prod --fail-on-drift", 5)
 		undo := launchIn(p.wantSaid("captf doctor prod", 0))
 		p.wantSaid(undo, 2, "cannot ask")
 		filetest.Put(s.T, world+"/frozen", "")
@@ -112,6 +114,20 @@ func TestRecordedApplyUndoesDrift(t *testing.T) {
 		s.keyboard = strings.NewReader("yes\n")
 		s.launch(0, "apply --target probe_file.reached -f "+other)
 		s.launch(2, "plan --recorded", "is not recorded")
+	})
+}
+
+// The root of the last success would delete what the unfinished apply has created.
+func TestRecordedPlanTakesTheUnfinishedApply(t *testing.T) {
+	const first = `resource "terraform_data" "a" {}`
+	eachRuntime(t, first, func(s *site) {
+		s.launch(0, "apply --image stock -f DIR")
+		s.write("main.tf", first+`
+resource "terraform_data" "b" {
+  provisioner "local-exec" { command = "false" }
+}`)
+		s.launch(1, "apply -f DIR")
+		s.launch(0, "plan --recorded", "as in the unfinished apply", "1 to replace")
 	})
 }
 

@@ -72,3 +72,16 @@ func TestDoctorAcceptsFiveObjectsAndNotTheSixth(t *testing.T) {
 		sh.acceptList(5, apply, func(screen string) string { return screen })
 	})
 }
+
+func TestPurgeLeavesNothingOfAPlainJob(t *testing.T) {
+	eachRuntimeAsRoot(t, `resource "terraform_data" "a" {}`, func(s *site) {
+		s.plainJob(0, "plan", "--keep-log")
+		s.plainJob(0, "apply", "--keep-log")
+		p := s.newPerson()
+		p.wantSaid("captf state purge prod --yes", 1, "is not forgotten")
+		p.wantSaid("captf state forget prod --yes && captf state purge prod --yes", 0, "lease/captf-pod-", "secret/captf-log-", "secret/captf-state-backup-")
+		if left := s.storedNames(); len(left) > 0 {
+			s.Errorf("left are %v", left)
+		}
+	})
+}

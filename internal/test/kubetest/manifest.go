@@ -36,7 +36,7 @@ func ManifestRules(tb testing.TB, file string) map[string][]rbacv1.PolicyRule {
 		switch role.Kind {
 		case "Role", "ClusterRole":
 			found[role.Name] = role.Rules
-		case "ServiceAccount", "RoleBinding":
+		case "ServiceAccount", "RoleBinding", "CronJob":
 		default:
 			tb.Fatalf("%s has a %s", file, role.Kind)
 		}
