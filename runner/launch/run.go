@@ -95,6 +95,16 @@ func (r Run) verdict() Verdict {
 // refused reports whether a guard or an approval has stopped the run before its changes.
 func (r Run) refused() bool { return r.verdict() == Blocked || r.verdict() == PlanChanged }
 
+// changedNothing reports whether the run is known to have ended before its first change.
+func (r Run) changedNothing() bool {
+	if r.Outcome == nil || r.verdict() == Succeeded {
+		return false
+	}
+	// This is not a part of [Run.refused], because a controller retries what a policy has refused.
+	stoppedByPolicy := r.Outcome.Reason == string(result.ReasonPolicy) && !r.Outcome.Unfinished
+	return r.refused() || stoppedByPolicy || r.Outcome.Untouched
+}
+
 // result returns the result, nil if there is no outcome yet or the run left no result.
 func (r Run) result() *result.Result {
 	if r.Outcome == nil {
