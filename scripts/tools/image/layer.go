@@ -22,11 +22,12 @@ type layer struct {
 	context  string
 	uid, gid int
 	archive  bytes.Buffer
-	w        *tar.Writer // writes to archive
+	w        *tar.Writer     // writes to archive
+	has      map[string]bool // the absolute paths of the entries
 }
 
 func newLayer(context string) *layer {
-	l := &layer{context: context}
+	l := &layer{context: context, has: map[string]bool{"/": true}}
 	l.w = tar.NewWriter(&l.archive)
 	return l
 }
@@ -77,6 +78,7 @@ func (l *layer) add(source, dest string, several bool) error {
 		if err != nil || name == "/" {
 			return err
 		}
+		l.has[name] = true
 		return l.write(name[1:], file, info)
 	})
 }
@@ -93,9 +95,10 @@ func (l *layer) build() (v1.Layer, error) {
 // parents writes the directories above an absolute path, which COPY creates implicitly. They belong to root.
 func (l *layer) parents(name string) error {
 	dir := path.Dir(name)
-	if dir == "/" {
+	if l.has[dir] {
 		return nil
 	}
+	l.has[dir] = true
 	if err := l.parents(dir); err != nil {
 		return err
 	}
