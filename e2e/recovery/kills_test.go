@@ -75,6 +75,7 @@ func (m moment) kill(t *testing.T, l *harness.Live) (between bool) {
 // The verdicts on a kill.
 const (
 	converged = "converged"
+	answered  = "converged after a question about no object"
 	named     = "stray objects, all named"
 	failed    = "stray objects, and the run fails"
 	silent    = "silent orphans"
@@ -133,8 +134,14 @@ func (s *site) trial(t *testing.T, m moment, mode string) (between bool, verdict
 	if id := s.kube.Holder(t); id != "" {
 		t.Errorf("lock %s is left\n%s", id, o)
 	}
+	verdict = converged
+	if o.Code == result.ExitPerson && maps.Equal(world, stored) {
+		harness.RecoverAsTold(t, o.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--dismiss-unknown")
+		o, verdict = start(m.next).Finish(t), answered
+		world, stored = s.world(t), s.stored(t)
+	}
 	if declared := map[string]int{"apply": 2 * wave}[m.next]; o.Code == 0 && len(world) == declared && maps.Equal(world, stored) {
-		return between, converged
+		return between, verdict
 	}
 	maps.DeleteFunc(world, func(id, _ string) bool { return stored[id] != "" })
 	switch {
@@ -144,6 +151,8 @@ func (s *site) trial(t *testing.T, m moment, mode string) (between bool, verdict
 		return between, failed
 	case mode == "bare":
 		return between, silent
+	case o.Code == 0:
+		t.Errorf("%+v: the run succeeds, although %v is in no state\n%s", m, world, o)
 	}
 	verdict = named
 	for id, address := range world {

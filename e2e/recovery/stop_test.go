@@ -39,6 +39,8 @@ resource "terraform_data" "inner" {
 			return waiting.Load() && harness.RestsAt(s.kube.Journal(t), "kubernetes_config_map_v1.a[0]")
 		})
 		l.KillPod(t)
+		asked := s.Must(t, result.ExitPerson, "destroy", s.nextJob(t)...)
+		harness.RecoverAsTold(t, asked.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--dismiss", "kubernetes_config_map_v1.a[0]")
 		o := s.Must(t, 0, "destroy", s.nextJob(t)...)
 		if len(s.world(t)) != 1 || !harness.Exists(s.Files+"/terraform.tfstate") {
 			t.Errorf("want the inner root's ConfigMap, in a state of its own: %v\n%s", s.world(t), o)
