@@ -37,7 +37,10 @@ func TestByDefaultOnlyASafeRepeatNeedsNobody(t *testing.T) {
 			policy(s).needs = source
 		}},
 
-		"cancelled, and mended":                {goesOn, "", orphans, func(s *stack) { policy(s).Stopped, s.killed.Inputs = true, "other" }},
+		"cancelled, and mended": {goesOn, "", orphans, func(s *stack) { policy(s).Stopped, s.killed.Inputs, s.killed.Code = true, "other", "other" }},
+		"evicted, and given another variable": {unsure, "", orphans, func(s *stack) {
+			policy(s).Stopped, s.killed.Inputs, s.killed.Code = true, "other", s.root.CodeDigest("killed")
+		}},
 		"cancelled and mended, without a name": {unsure, "", orphans, func(s *stack) { token(s).Stopped, s.killed.Inputs = true, "other" }},
 
 		"an earlier runner has gone past it": {goesOn, "", orphans, func(s *stack) { token(s).Status, s.killed.Inputs = journal.Unknown, "" }},
