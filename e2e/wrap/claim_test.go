@@ -72,6 +72,8 @@ func TestAcceptedClaimThatIsNeverBound(t *testing.T) {
 		"make it ready": func(p *pod) { p.bindClaim("data"); p.run(0, script) },
 		"correct the root": func(p *pod) {
 			p.repo["app/volume.tf"] = `resource "terraform_data" "volume" {}`
+			p.run(4, script).says("make it ready") // another resource is no cure
+			p.repo["app/main.tf"] = strings.Replace(p.repo["app/main.tf"], "metadata {", "metadata {\nlabels = { pool = \"fast\" }", 1)
 			p.run(0, script).says("has failed, and the apply does not wait for it")
 		},
 		"delete and reject it": func(p *pod) {

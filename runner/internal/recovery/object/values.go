@@ -24,6 +24,11 @@ func (c Change) Unconfirmed(imported Change) string {
 			return c.public(path)
 		}
 	}
+	return c.Unmet(imported)
+}
+
+// Unmet is like [Change.Unconfirmed], but passes over the values that the plan does not know yet.
+func (c Change) Unmet(imported Change) string {
 	wanted := maps.Clone(c.After)
 	maps.DeleteFunc(wanted, func(path, value string) bool {
 		isRespelt := imported.After[path] == imported.Before[path] && meansSame(value, imported.Before[path])
