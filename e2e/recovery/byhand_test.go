@@ -117,13 +117,14 @@ func TestReplacementThatKeepsItsNameIsFinishedBySomebodyElse(t *testing.T) {
 		configMaps("named", 1, "name", "a", "lifecycle { replace_triggered_by = [terraform_data.release] }")
 	for name, finish := range map[string]func(*testing.T, *site){
 		"by hand": func(t *testing.T, s *site) { s.finishByHand(t, secondRelease...) },
-		// The recovery finds nothing, but cannot be sure of that with other inputs. So its entry stays in the journal.
-		"by a retry that fails later": func(t *testing.T, s *site) {
+		// The recovery finds nothing, but cannot be sure of that with other inputs. So it asks, or keeps the entry.
+		"by a retry that is told to go on, and fails later": func(t *testing.T, s *site) {
 			s.Write(t, "fails.tf", `resource "terraform_data" "fails" {
   depends_on = [kubernetes_config_map_v1.named]
   provisioner "local-exec" { command = "false" }
 }`)
-			s.Must(t, result.ExitFailed, "apply", s.nextJob(t, secondRelease...)...)
+			s.Must(t, result.ExitPerson, "apply", s.nextJob(t, secondRelease...)...)
+			s.Must(t, result.ExitFailed, "apply", append(secondRelease, "--on-unknown=continue")...)
 			s.Write(t, "fails.tf", "")
 		},
 	} {
