@@ -128,7 +128,8 @@ func TestPlainJobsPlanAndApproveAfterAKill(t *testing.T) {
 		if log := s.plainJob(0, "plan"); hash.MatchString(log) {
 			s.Fatalf("a plan before the recovery has a hash:\n%s", log)
 		}
-		s.plainJob(0, "recover")
+		s.plainJob(4, "recover")
+		s.newPerson().wantSaid("captf state recover prod --dismiss probe_file.slow", 0)
 		s.plainJob(0, "apply", "--expect-plan="+hash.FindString(s.plainJob(0, "plan")))
 		s.wantResources(3)
 	})
