@@ -66,7 +66,7 @@ func commandText(title, command string) string {
 }
 
 func approvalText(command string) string {
-	return commandText("to approve the plan, run this at its commit, from the top of the repository", command)
+	return commandText("to approve the plan, run this from the top of the repository, with the files that it has planned", command)
 }
 
 // printCommands prints how a stack was applied, and how to approve the plan that waits.

@@ -128,7 +128,40 @@ resource "terraform_data" "b" {
 }`)
 		s.launch(1, "apply -f DIR")
 		s.launch(0, "plan --recorded", "as in the unfinished apply", "1 to replace")
+		s.launch(0, "drift")
+		if said := s.newPerson().wantSaid("captf doctor prod", 1, "found drift"); strings.Contains(said, "To undo it") {
+			s.Errorf("the doctor advises to repeat the failure:\n%s", said)
+		}
 	})
+}
+
+// The older root would destroy what the later apply has created.
+func TestRecordedApplyIsRefusedAfterAnApplyWhoseJobIsGone(t *testing.T) {
+	const first = `resource "terraform_data" "a" {}`
+	s := newSite(t, tools.EitherRuntime(t)[0], first)
+	s.launch(0, "apply --image stock -f DIR")
+	s.write("db.tf", `resource "terraform_data" "db" {}`)
+	kubelet := s.kubelet
+	s.kubelet = func() {}
+	s.launch(0, "apply -f DIR --detach")
+	s.kubelet = kubelet
+	s.runPods()
+	background := metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}
+	s.check(s.client.BatchV1().Jobs(s.object.Namespace).DeleteCollection(s.Context(), background, metav1.ListOptions{}))
+	s.launch(2, "apply --recorded", "is not recorded")
+	s.wantResources(2)
+}
+
+func TestRecordedApplyKeepsTheVariablesOfATargetedOne(t *testing.T) {
+	s := newSite(t, tools.EitherRuntime(t)[0], `
+variable "size" {}
+resource "terraform_data" "db" { count = var.size }`)
+	s.launch(0, "apply --image stock -f DIR --var size=1")
+	s.launch(0, "apply -f DIR --var size=1 --target terraform_data.db")
+	s.launch(0, "apply --recorded --dry-run")
+	s.launch(0, "apply -f DIR --var size=3 --target terraform_data.db")
+	s.launch(2, "apply --recorded", "is not recorded")
+	s.launch(0, "destroy", "3 destroyed")
 }
 
 func TestRecordedApplyNeedsItsEphemeralValues(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"maps"
 	"path"
+	"slices"
 
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
@@ -129,10 +130,10 @@ func writeUnfinished(ctx context.Context, roots rootstore.Store, apply *Run, nex
 }
 
 // writeTargeted updates the record of targeted applies. For an unfinished apply it keeps the root module. For a
-// successful apply it only sets [Record.Diverged], if the root module differs from the one that a destroy would take.
-// next is nil if the apply keeps no record.
+// successful apply it leaves only a mark, if its inputs differ from those that a destroy would take. The mark has
+// [Record.Diverged] if the root module differs. next is nil if the apply keeps no record.
 func writeTargeted(ctx context.Context, roots rootstore.Store, apply *Run, next *Record) error {
-	diverged, err := diverges(ctx, roots, next)
+	diverged, hasOtherValues, err := diverges(ctx, roots, next)
 	if err != nil {
 		return err
 	}
@@ -145,7 +146,7 @@ func writeTargeted(ctx context.Context, roots rootstore.Store, apply *Run, next 
 		kept.Diverged = diverged || (last != nil && last.Diverged)
 		return kept.write(ctx, roots, rootstore.Targeted)
 	}
-	if !diverged {
+	if !diverged && !hasOtherValues {
 		return nil
 	}
 	last, err := readRecord(ctx, roots, rootstore.Targeted)
@@ -153,22 +154,26 @@ func writeTargeted(ctx context.Context, roots rootstore.Store, apply *Run, next 
 		return err
 	}
 	kept := cmp.Or(last, storedFor(apply, &Record{}))
-	kept.Diverged = true
+	kept.Diverged = kept.Diverged || diverged
 	return kept.write(ctx, roots, rootstore.Targeted)
 }
 
-// diverges reports whether the root of a targeted apply differs from the one that a destroy would take.
-func diverges(ctx context.Context, roots rootstore.Store, targeted *Record) (bool, error) {
+// diverges reports whether the root, and whether the variables, of a targeted apply differ from those that a destroy
+// would take.
+func diverges(ctx context.Context, roots rootstore.Store, targeted *Record) (root, values bool, err error) {
 	for _, slot := range []rootstore.Slot{rootstore.Unfinished, rootstore.Applied} {
 		whole, err := readRecord(ctx, roots, slot)
-		if err != nil {
-			return false, err
-		}
-		if whole != nil {
-			return targeted == nil || !whole.sameRoot(targeted), nil
+		switch {
+		case err != nil:
+			return false, false, err
+		case whole == nil:
+		case targeted == nil || !whole.sameRoot(targeted):
+			return true, false, nil
+		default:
+			return false, !maps.EqualFunc(whole.Files, targeted.Files, bytes.Equal) || !slices.Equal(whole.Vars, targeted.Vars), nil
 		}
 	}
-	return false, nil
+	return false, false, nil
 }
 
 // sameRoot compares the configurations of two records, without the values of their variables.

@@ -102,7 +102,8 @@ func TestForegroundDeletionDuringAnApply(t *testing.T) {
 			m.spec.Schedule = Schedule{DriftEvery: 1, Remediate: true}
 			m.run(naming.Drift, reports(`"drift":{"detected":true,"update":1}`))
 		}, "a"},
-		"of a branch": {func(m *managed) { m.spec.Template.Root = "git::https://git.example/infra.git?ref=main" }, ""},
+		"that was asked for": {func(m *managed) { m.annotate("1") }, "a"},
+		"of a branch":        {func(m *managed) { m.spec.Template.Root = "git::https://git.example/infra.git?ref=main" }, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := applied(t)

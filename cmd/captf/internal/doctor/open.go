@@ -72,6 +72,8 @@ func (s Observed) foundDrift(check *history.Run) Finding {
 	f := Finding{Level: Note, Next: s.whatHappened(check), Text: check.Name() + " found drift, which an apply would undo: " + counts.Summary()}
 	var undo string
 	switch applied := s.Summary.Applied; {
+	case applied != nil && applied.Command != "" && s.Summary.Unfinished != nil:
+		return f // the recorded root is the one that has failed
 	case applied != nil && applied.Command != "":
 		undo = s.command("launch apply", "--recorded")
 	case len(s.Conditions) > 0:
