@@ -138,8 +138,10 @@ func TestPipelineRecoversWithoutThePullRequestsRoot(t *testing.T) {
 		p.wantResources(0)
 		// This root does not declare the lost file, so no recovery could import the file with it.
 		p.commit(pullRequestBranch, map[string]string{"envs/prod/main.tf": p.fileRoot("prod", `"unreviewed"`)})
-		ci.start(pullRequest, 0)
+		ci.start(pullRequest, 1)
 		p.wantResources(1)
+		p.shell("captf state recover prod --dismiss probe_file.second -n "+p.object.Namespace, nil) // it was in flight
+		ci.start(pullRequest, 0)
 		p.wantComments("1 to create, 1 to delete")
 	})
 }
