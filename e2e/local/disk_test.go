@@ -199,12 +199,12 @@ func TestProvisionerThatFillsTheDiskAndSucceeds(t *testing.T) {
 		return harness.Exists(runs) && harness.RestsAt(j, "terraform_data.fill")
 	})
 	harness.Overwrite(t, goOn, "")
-	if o := resultOf(t, f, l.Finish(t)); o.Code != result.ExitPerson {
+	if o := resultOf(t, f, l.Finish(t)); o.Code == 0 || o.Result.Error.Reason != result.ReasonDisk {
 		t.Fatalf("want a full disk\n%s", o)
 	}
 	harness.Remove(t, filler)
 	if o := resultOf(t, f, f.Run(t, "apply", defaultResult)); o.Code != 0 || strings.Contains(o.Stderr, "WARN") && strings.Contains(o.Stderr, "terraform_data.fill") {
-		t.Errorf("want that the next apply only saves the state\n%s", o)
+		t.Errorf("want that the next apply has no doubt about the provisioner\n%s", o)
 	}
 	harness.WantFile(t, runs, "once\n")
 }
