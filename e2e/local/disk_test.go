@@ -189,11 +189,15 @@ func TestProvisionerThatFillsTheDiskAndSucceeds(t *testing.T) {
 	f, d := onSmallDisk(t, tools.EitherRuntime(t)[0])
 	filler, runs := filepath.Join(d.Dir, "filler"), filepath.Join(t.TempDir(), "runs")
 	goOn := filepath.Join(t.TempDir(), "go")
-	f.Write(t, "fill.tf", `resource "terraform_data" "fill" {
-  depends_on = [probe_file.second]
+	f.Env = append(f.Env, harness.NoCheckpoints)
+	// The long address keeps the state and the journal from fitting into the page that the lock's release frees.
+	f.Write(t, "fill.tf", `resource "terraform_data" "long" { for_each = toset([format("%012000d", 0)]) }
+resource "terraform_data" "fill" {
+  depends_on = [probe_file.second, terraform_data.long]
   provisioner "local-exec" { command = "echo once >>`+runs+`; until [ -e `+goOn+` ]; do sleep 0.1; done; dd if=/dev/zero of=`+filler+` bs=4k; true" }
 }`)
-	l := f.Start(t, "apply", defaultResult)
+	workdir := "--workdir=" + t.TempDir() // on the small disk, its clean-up would make room for the journal
+	l := f.Start(t, "apply", defaultResult, workdir)
 	l.Await(t, "the journal rests in the provisioner", func() bool {
 		j, _ := (&journal.Handle{Store: journal.File(filepath.Join(f.Dir, ".captf", "config.journal"))}).Read(t.Context())
 		return harness.Exists(runs) && harness.RestsAt(j, "terraform_data.fill")
@@ -203,7 +207,7 @@ func TestProvisionerThatFillsTheDiskAndSucceeds(t *testing.T) {
 		t.Fatalf("want a full disk\n%s", o)
 	}
 	harness.Remove(t, filler)
-	if o := resultOf(t, f, f.Run(t, "apply", defaultResult)); o.Code != 0 || strings.Contains(o.Stderr, "WARN") && strings.Contains(o.Stderr, "terraform_data.fill") {
+	if o := resultOf(t, f, f.Run(t, "apply", defaultResult, workdir)); o.Code != 0 || strings.Contains(o.Stderr, "WARN") && strings.Contains(o.Stderr, "terraform_data.fill") {
 		t.Errorf("want that the next apply has no doubt about the provisioner\n%s", o)
 	}
 	harness.WantFile(t, runs, "once\n")
