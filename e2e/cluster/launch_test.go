@@ -185,7 +185,9 @@ func TestLaunchAfterDeath(t *testing.T) {
 				t.Errorf("the runner left no ConfigMap for the case that the pod is gone first:\n%s", &d.out)
 			}
 			l.files(t, "0s")
-			l.begin(t, "apply").ends(t, 0, "apply succeeded", tt.next)
+			l.begin(t, "apply").ends(t, 4, "--dismiss probe_file.second", tt.next)
+			l.captfSays(t, "state recover --suffix "+l.suffix+" --dismiss probe_file.second", "")
+			l.begin(t, "apply").ends(t, 0, "apply succeeded")
 			if found := l.look(t); found.Lock.Held() {
 				t.Errorf("the lock is held: %+v", found)
 			}

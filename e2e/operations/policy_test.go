@@ -119,10 +119,12 @@ func TestRetryOfAKilledApplyIsCheckedByWhatIsLeft(t *testing.T) {
 		run.KillPod(t)
 		open()
 		harness.Remove(t, f.Dir+"/seen")
+		asked := f.Must(t, 4, "apply")
+		harness.RecoverAsTold(t, asked.Stderr, "--dismiss", "probe_file.second[0]")
 		o := f.Must(t, 0, "apply")
 		f.WantState(t, harness.Both...)
 		seen, _ := os.ReadFile(f.Dir + "/seen")
-		if o.Result.Recovery.Imported != 1 || !strings.Contains(string(seen), `"id":"`+f.Files+`/first"`) || o.Result.Plan.Create != 1 {
+		if asked.Result.Recovery.Imported != 1 || !strings.Contains(string(seen), `"id":"`+f.Files+`/first"`) || o.Result.Plan.Create != 1 {
 			t.Errorf("the policy has read %s\n%s", seen, o)
 		}
 	})
