@@ -53,5 +53,5 @@ func TestCancelWhileAQueueSuspendsTheJob(t *testing.T) {
 	}
 	d.ends(t, 3)
 	l.files(t, "0s")
-	l.begin(t, "apply").ends(t, 0, "apply succeeded")
+	l.finishAfterAnswer(t)
 }

@@ -185,14 +185,22 @@ func TestLaunchAfterDeath(t *testing.T) {
 				t.Errorf("the runner left no ConfigMap for the case that the pod is gone first:\n%s", &d.out)
 			}
 			l.files(t, "0s")
-			l.begin(t, "apply").ends(t, 4, "--dismiss probe_file.second", tt.next)
-			l.captfSays(t, "state recover --suffix "+l.suffix+" --dismiss probe_file.second", "")
-			l.begin(t, "apply").ends(t, 0, "apply succeeded")
+			l.finishAfterAnswer(t, tt.next)
 			if found := l.look(t); found.Lock.Held() {
 				t.Errorf("the lock is held: %+v", found)
 			}
 		})
 	}
+}
+
+// finishAfterAnswer applies after the create of the second file was interrupted. The test provider gives no receipts,
+// so the first launch has to ask, and to say these things.
+func (l *launcher) finishAfterAnswer(t *testing.T, says ...string) {
+	t.Helper()
+	const answer = "--dismiss probe_file.second"
+	l.begin(t, "apply").ends(t, 4, append(says, answer)...)
+	l.captfSays(t, "state recover --suffix "+l.suffix+" "+answer, "")
+	l.begin(t, "apply").ends(t, 0, "apply succeeded")
 }
 
 // kill sends SIGKILL to the runner of the only Job.
