@@ -1,5 +1,5 @@
 # Optional: lets the kubernetes provider look for an object after a kill, so that a retry asks less often. That helps
-# with generate_name, and with objects that the Job's own account cannot get, as in another cluster.
+# with objects that the Job's own account cannot get or list, as in another cluster.
 # The provider must also be allowed to list that object's kind. Change the subject to the account that it uses.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

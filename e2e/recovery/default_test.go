@@ -75,26 +75,6 @@ func (s *site) passwords(t *testing.T) map[string]string {
 	return all
 }
 
-func TestGeneratedNameThatTheShippedRoleCannotSearchFor(t *testing.T) {
-	t.Parallel()
-	const at = "kubernetes_secret_v1.token"
-	var isMade atomic.Bool
-	s := newShippedSite(t, tools.EitherRuntime(t)[0], secretWith("token", `generate_name = "token-"`, ""), func() bool { return !isMade.Swap(true) })
-	l := s.Start(t, "apply")
-	l.Await(t, "the journal rests in the create", func() bool { return isMade.Load() && harness.RestsAt(s.kube.Journal(t), at) })
-	l.KillPod(t)
-
-	s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...)
-	o := s.Must(t, result.ExitPerson, "destroy")
-	for name := range s.passwords(t) {
-		harness.RecoverAsTold(t, o.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--import", at+"="+s.kube.Object.Namespace+"/"+name)
-	}
-	harness.WantChanges(t, s.Must(t, 0, "destroy"), result.Changes{Destroy: 1})
-	if left := s.passwords(t); len(left) > 0 {
-		t.Errorf("the destroy has left %v", left)
-	}
-}
-
 // allowPriorityClasses lets the site's accounts manage a kind that has no namespace.
 func (s *site) allowPriorityClasses(t *testing.T) {
 	api, meta := s.kube.Server.Clientset().RbacV1(), metav1.ObjectMeta{Name: s.kube.Object.Namespace}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
 )
 
 // Metadata is the metadata of an object, without its content.
@@ -28,8 +29,11 @@ func (s Secrets) GetMetadata(ctx context.Context, name string, opts metav1.GetOp
 // ListMetadata returns the metadata of the Secrets that opts selects, or one page of them if
 // opts.Limit is set. The server does not send their data.
 func (s Secrets) ListMetadata(ctx context.Context, opts metav1.ListOptions) (*List[Metadata], error) {
-	r := s.request(http.MethodGet, &opts).SetHeader("Accept", asMetadataList)
-	list, err := call[List[Metadata]](ctx, s.client, r, nil)
+	return s.client.listMetadata(ctx, s.request(http.MethodGet, &opts))
+}
+
+func (c *Client) listMetadata(ctx context.Context, r *rest.Request) (*List[Metadata], error) {
+	list, err := call[List[Metadata]](ctx, c, r.SetHeader("Accept", asMetadataList), nil)
 	if err == nil && list.ResourceVersion == "" { // every real list has a resource version, even an empty one
 		return nil, errors.New("decode answer: it is not a list: something other than the API server answered")
 	}
