@@ -14,6 +14,7 @@ import (
 // credentials is the part of a shared PostgreSQL and Vault that one site manages. Nothing in it has to become ready.
 type credentials struct {
 	liveLog
+	lookout
 	site *serviceSite
 }
 
@@ -21,6 +22,7 @@ func shareServices(t *testing.T) func(*testing.T, *site) liveWorld {
 	servers := startServices(t)
 	return func(t *testing.T, s *site) liveWorld {
 		c := &credentials{site: servers.use(t, s)}
+		c.lookout = serviceLookout{c.site, c.site.name + "-2"}
 		c.site.onWrite.Store(new(func(string) {
 			if c.countWrite() {
 				time.Sleep(writeTime)

@@ -19,7 +19,9 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
@@ -28,53 +30,81 @@ import (
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
 
 const trialsPerSeed = 24
 
-// jobRates kills the Job of deploy/examples/apply.yaml. It runs one trial at a time, because load flatters the rate.
+// jobRow is one way to run the Job of deploy/examples/apply.yaml.
+type jobRow struct {
+	name, root  string
+	day, trials int
+	share       float64 // that has to finish
+	// rights are those of the Job's account in the whole cluster, beside the shipped Role.
+	rights []rbacv1.PolicyRule
+	flags  []string
+}
+
+func everythingIn(groups ...string) []rbacv1.PolicyRule {
+	return []rbacv1.PolicyRule{{APIGroups: groups, Resources: []string{"*"}, Verbs: []string{"*"}}}
+}
+
+var configMaps = []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"*"}}}
+
+var jobRows = []jobRow{
+	{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 0.9, everythingIn("*"), nil},
+	{"without-crds", "bootstrap", 1, 3 * trialsPerSeed, 0.9, everythingIn("", rbacv1.GroupName), nil},
+	{"adopting", "bootstrap", 1, trialsPerSeed, 0.9, everythingIn("*"), []string{"--adopt-by-name"}},
+	{"tenants", "tenants", 1, 20, 0.9, configMaps, nil},
+	{"installs", "charts", 1, 10, 0.9, everythingIn("*"), nil},
+	{"upgrades", "charts", 2, 6, 0.8, everythingIn("*"), nil},
+}
+
 func jobRates(t *testing.T) {
-	for _, row := range []struct {
-		name, root  string
-		day, trials int
-		share       float64 // that has to finish
-		flags       []string
-	}{
-		{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 68.0 / 72, nil},
-		{"adopting", "bootstrap", 1, 3 * trialsPerSeed, 68.0 / 72, []string{"--adopt-by-name"}},
-		{"installs", "charts", 1, 10, 0.9, nil},
-		{"upgrades", "charts", 2, 6, 0.8, nil},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			var board scoreboard
-			want := map[string]undisturbed{}
-			runtimes := []string{"tofu", "terraform"}
-			for _, runtime := range runtimes {
-				want[runtime] = newJobSite(t, runtime, row.root, row.day).measure(t)
-				t.Logf("%s takes %s, and leaves %d objects", runtime, want[runtime].took, len(want[runtime].objects))
+	for _, row := range jobRows {
+		t.Run(row.name, row.run)
+	}
+}
+
+// run kills one apply at a time, because load flatters the rate. The retries follow side by side, since each may have to
+// wait before its search.
+func (row jobRow) run(t *testing.T) {
+	var board scoreboard
+	t.Cleanup(func() {
+		board.log(t)
+		if finished, trials := board.total(syscall.SIGKILL); trials == row.trials && float64(finished) < row.share*float64(trials) {
+			t.Errorf("%d of %d finished with no person, want at least %.0f %%", finished, trials, 100*row.share)
+		}
+	})
+	want := map[string]undisturbed{}
+	for _, runtime := range runtimes {
+		want[runtime] = row.newSite(t, runtime).measure(t)
+		t.Logf("%s takes %s, and leaves %d objects", runtime, want[runtime].took, len(want[runtime].objects))
+	}
+	for i := range row.trials {
+		t.Run(fmt.Sprintf("%02d", i), func(t *testing.T) {
+			random, runtime := rand.New(rand.NewPCG(uint64(88+i/trialsPerSeed), uint64(i%trialsPerSeed))), runtimes[i%2]
+			s := row.newSite(t, runtime)
+			for !s.kill(t, time.Duration(random.Float64()*float64(want[runtime].took))) {
+				s = row.newSite(t, runtime)
 			}
-			for i := range row.trials {
-				t.Run(fmt.Sprintf("%02d", i), func(t *testing.T) {
-					random, runtime := rand.New(rand.NewPCG(uint64(88+i/trialsPerSeed), uint64(i%trialsPerSeed))), runtimes[i%2]
-					s := newJobSite(t, runtime, row.root, row.day)
-					for !s.kill(t, time.Duration(random.Float64()*float64(want[runtime].took))) {
-						s = newJobSite(t, runtime, row.root, row.day)
-					}
-					s.flags = row.flags // only a recovery reads them
-					o := s.startPod(t).Finish(t)
-					board.add(row.name, syscall.SIGKILL, s.judge(t, o, want[runtime].objects), o)
-				})
+			if row.root != "charts" { // its retries have to meet a rollout that is still running
+				t.Parallel()
 			}
-			board.log(t)
-			if finished, trials := board.total(syscall.SIGKILL); trials == row.trials && float64(finished) < row.share*float64(trials) {
-				t.Errorf("%d of %d finished with no person, want at least %.0f %%", finished, trials, 100*row.share)
+			again := s.retry(t, s)
+			again.wantUndisturbed = func() {
+				if diff := cmp.Diff(want[runtime].objects, s.objects(t)); diff != "" {
+					t.Errorf("objects (-undisturbed +retried):\n%s", diff)
+				}
+				harness.WantChanges(t, s.startPod(t).Finish(t), result.Changes{})
 			}
+			board.add(row.name, syscall.SIGKILL, again.judge(t))
 		})
 	}
 }
 
-// jobSite has the example's Job, whose account may do everything, and stands in for its controller and its kubelet.
+// jobSite has the example's Job, and stands in for its controller and its kubelet.
 type jobSite struct {
 	*site
 	client     kubernetes.Interface
@@ -85,16 +115,17 @@ type jobSite struct {
 	pod        *corev1.Pod // the last one
 }
 
-// newJobSite returns a site whose earlier days are applied.
-func newJobSite(t *testing.T, runtime, root string, day int) *jobSite {
-	text, err := os.ReadFile("testdata/rates/" + root + ".tf")
+// newSite returns a site whose earlier days are applied.
+func (row jobRow) newSite(t *testing.T, runtime string) *jobSite {
+	text, err := os.ReadFile("testdata/rates/" + row.root + ".tf")
 	must(t, err)
-	s := &jobSite{site: newFixture(t, runtime, string(text))}
+	s := &jobSite{site: newFixture(t, runtime, string(text)), flags: row.flags}
+	s.useDefaults()
 	s.client = s.kube.Server.Clientset()
 	home := s.kube.Object.Namespace
 	s.namespaces = []string{home + "-a", home + "-b", home + "-c"}
-	s.useCluster(t)
-	s.Write(t, "providers.tf", "") // they use the pod's account
+	s.grant(t, row.rights)
+	s.Mirror = joinMirrors(t, tools.Clouds(t), tools.Providers(t)) // the providers use the pod's account
 	s.Write(t, "chart/Chart.yaml", "apiVersion: v2\nname: cache\nversion: 1.0.0\n")
 	s.Write(t, "chart/templates/all.yaml", cacheChart)
 
@@ -103,13 +134,30 @@ func newJobSite(t *testing.T, runtime, root string, day int) *jobSite {
 	must(t, yaml.Unmarshal(manifest, &s.job))
 	s.job, err = s.client.BatchV1().Jobs(home).Create(t.Context(), s.job, metav1.CreateOptions{})
 	must(t, err)
-	for _, name := range s.namespaces {
-		s.rollOutIn(t, name)
+	if row.root == "charts" {
+		for _, name := range s.namespaces {
+			s.rollOutIn(t, name)
+		}
 	}
-	for s.day = 1; s.day < day; s.day++ {
+	for s.day = 1; s.day < row.day; s.day++ {
 		wantExitCode(t, s.startPod(t), 0)
 	}
 	return s
+}
+
+// grant gives the Job's account the shipped Role, and these rights in the whole cluster.
+func (s *jobSite) grant(t *testing.T, rights []rbacv1.PolicyRule) {
+	ctx, home, rbac := t.Context(), s.kube.Object.Namespace, s.client.RbacV1()
+	meta, create := metav1.ObjectMeta{Name: home}, metav1.CreateOptions{}
+	account := []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: home, Name: kubetest.JobAccount}}
+	_, err := rbac.Roles(home).Create(ctx, &rbacv1.Role{ObjectMeta: meta, Rules: s.kube.Server.RunnerRules()}, create)
+	must(t, err)
+	_, err = rbac.RoleBindings(home).Create(ctx, &rbacv1.RoleBinding{ObjectMeta: meta, RoleRef: rbacv1.RoleRef{Kind: "Role", Name: home}, Subjects: account}, create)
+	must(t, err)
+	_, err = rbac.ClusterRoles().Create(ctx, &rbacv1.ClusterRole{ObjectMeta: meta, Rules: rights}, create)
+	must(t, err)
+	_, err = rbac.ClusterRoleBindings().Create(ctx, &rbacv1.ClusterRoleBinding{ObjectMeta: meta, RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: home}, Subjects: account}, create)
+	must(t, err)
 }
 
 // rollOutIn makes each generation of a StatefulSet ready after five seconds. If that fails, the apply does.
@@ -215,42 +263,51 @@ func (s *jobSite) kill(t *testing.T, moment time.Duration) bool {
 	return !changesHaveEnded(l.Stdout.String())
 }
 
-func (s *jobSite) judge(t *testing.T, o harness.Outcome, want []string) ending {
-	switch o.Code {
-	case result.ExitDone:
-		if diff := cmp.Diff(want, s.objects(t)); diff != "" {
-			t.Errorf("objects (-undisturbed +retried):\n%s\n%s", diff, o)
+// retry returns the retry in which each run is the Job's next pod.
+func (s *jobSite) retry(t *testing.T, l lookout) retry {
+	return retry{person: person{s.site, l}, repeat: func() (harness.Outcome, bool) {
+		o := s.startPod(t).Finish(t)
+		return o, changeBegins.MatchString(o.Stdout)
+	}}
+}
+
+// find also looks for an object whose generate_name has the resource's name and key.
+func (s *jobSite) find(t *testing.T, resource string, candidates []string) string {
+	name, key := nameAndKey(resource)
+	for _, o := range s.list(t) {
+		if o.GetGenerateName() == name+"-"+key+"-" {
+			return o.GetNamespace() + "/" + o.GetName()
 		}
-		harness.WantChanges(t, s.startPod(t).Finish(t), result.Changes{})
-		if t.Failed() {
-			return wrongUnsaid
-		}
-		return finishedAlone
-	case result.ExitPerson:
-		t.Logf("it asks: %v", o.Result.Error.Resources)
-		lacksObject := func(r result.ErrorResource) bool { return !strings.Contains(r.Summary, "; it may be ") }
-		if changeBegins.MatchString(o.Stdout) || slices.ContainsFunc(o.Result.Error.Resources, lacksObject) {
-			t.Errorf("want no change, and questions only about objects that exist\n%s", o)
-		}
-		return stoppedToAsk
 	}
-	t.Errorf("exit %d\n%s", o.Code, o)
-	return endedInError
+	return s.site.find(t, resource, candidates)
+}
+
+// list returns the objects of the root's own namespaces, and those with the label day that lie beside the state.
+func (s *jobSite) list(t *testing.T) (all []unstructured.Unstructured) {
+	client := dynamic.NewForConfigOrDie(s.kube.Server.Config())
+	selectors := map[string]string{s.job.Namespace: "day"}
+	for _, name := range s.namespaces {
+		selectors[name] = "status!=superseded"
+	}
+	for name, selector := range selectors {
+		for _, resource := range []string{"configmaps", "secrets", "serviceaccounts", "roles", "rolebindings", "statefulsets"} {
+			list, err := namespace{client, name}.api(resource).List(t.Context(), metav1.ListOptions{LabelSelector: selector})
+			must(t, err)
+			for _, o := range list.Items {
+				if !isRepeated(o, list.Items) {
+					all = append(all, o)
+				}
+			}
+		}
+	}
+	return all
 }
 
 // objects leaves out what differs from one apply to the next. An apply without changes shows that the values are right.
 func (s *jobSite) objects(t *testing.T) (all []string) {
-	client := dynamic.NewForConfigOrDie(s.kube.Server.Config())
-	for i, name := range s.namespaces {
-		for _, resource := range []string{"configmaps", "secrets", "serviceaccounts", "roles", "rolebindings", "statefulsets"} {
-			list, err := namespace{client, name}.api(resource).List(t.Context(), metav1.ListOptions{LabelSelector: "status!=superseded"})
-			must(t, err)
-			for _, o := range list.Items {
-				if !isRepeated(o, list.Items) {
-					all = append(all, fmt.Sprint(i, " ", resource, " ", o.GetGenerateName(), o.GetLabels()["status"], o.Object["spec"]))
-				}
-			}
-		}
+	for _, o := range s.list(t) {
+		where := strings.TrimPrefix(o.GetNamespace(), s.job.Namespace)
+		all = append(all, fmt.Sprint(where, " ", o.GetKind(), " ", o.GetGenerateName(), o.GetLabels()["status"], o.Object["spec"]))
 	}
 	slices.Sort(all)
 	return all

@@ -4,7 +4,6 @@ package cloud
 
 import (
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"os"
 	"runtime"
@@ -17,14 +16,11 @@ import (
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/state/address"
-	"github.com/captf/captf-runner/runner/result"
 )
 
 const (
 	// notice is the time between SIGTERM and SIGKILL that GKE gives the pods of a spot node, whatever they ask for.
 	notice = 15 * time.Second
-	// spotStopTimeout is what a launcher gives a run on a spot node. It refuses a grace period as short as the notice.
-	spotStopTimeout = "60s"
 	// maxAskingEvictions is how many of the evictions may need a person.
 	maxAskingEvictions = 2
 )
@@ -120,6 +116,7 @@ func (r *liveSeries) firstDay(t *testing.T, runtime string, inTurn func(func()))
 	inTurn(func() {
 		s.site = newFixture(t, runtime, string(root))
 		s.Timeout = time.Hour // it shares the processors with all other trials
+		s.useDefaults()
 		s.giveWay(t)
 		s.liveWorld = r.newWorld(t, s.site)
 		l = s.begin(t, "--var", days[0])
@@ -164,18 +161,21 @@ func (r *liveSeries) try(t *testing.T, signal syscall.Signal, i, n int) {
 // interrupt runs one trial, and reports whether the signal has come in time.
 func (r *liveSeries) interrupt(t *testing.T, runtime string, isApproved bool, signal syscall.Signal, share float64) (inTime bool) {
 	s := r.firstDay(t, runtime, r.inTurn)
-	flags := []string{"--var", days[1], "--stop-timeout", spotStopTimeout}
+	flags := []string{"--var", days[1]}
 	row := r.name + ", unapproved"
+	command := flags
+	var approved []string
 	if isApproved {
 		row = r.name
-		r.inTurn(func() { flags = s.approve(t, flags...) })
+		r.inTurn(func() { approved = s.approve(t, flags...) })
+		command = approved
 	}
 	<-r.measured
 	if r.want == nil {
 		t.Skip("the undisturbed apply has failed")
 	}
 	var l *harness.Live
-	r.inTurn(func() { l = s.begin(t, flags...) })
+	r.inTurn(func() { l = s.begin(t, command...) })
 	moment := time.Duration(share * float64(r.took)).Round(time.Millisecond)
 	time.Sleep(moment)
 	if isComplete(l) {
@@ -192,41 +192,22 @@ func (r *liveSeries) interrupt(t *testing.T, runtime string, isApproved bool, si
 	l.KillPod(t)
 	time.Sleep(writeTime) // for the requests that are under way
 
-	writes := s.writeCount()
-	o := s.Run(t, "apply", s.nextJob(t, flags...)...)
-	if o.Code == result.ExitPerson && s.writeCount() > writes {
-		t.Errorf("the run has stopped for a person after %d writes", s.writeCount()-writes)
+	t.Logf("%s, %s after %s", runtime, signal, moment)
+	again := s.retryOf(t, flags, approved, s.writeCount)
+	if own, ok := s.liveWorld.(lookout); ok {
+		again.lookout = own
 	}
-	end := r.judge(t, s, o)
-	r.board.add(row, signal, end, o)
-	t.Logf("%s, %s after %s: %s\n%s", runtime, signal, moment, end, strings.Join(warningsOf(o), "\n"))
-	if t.Failed() || end != finishedAlone {
-		t.Logf("the first run:\n%s%s\nthe second run: %s", l.Stdout, l.Stderr, o)
-	}
-	return true
-}
-
-// judge fails the test if a run has exited with 0, and has left a fault.
-func (r *liveSeries) judge(t *testing.T, s liveSite, o harness.Outcome) ending {
-	if o.Code == result.ExitPerson {
-		return stoppedToAsk
-	}
-	if o.Code != 0 {
-		return endedInError
-	}
-	faults := s.faults(t, r.want)
-	if len(faults) == 0 {
-		return finishedAlone
-	}
-	end := wrongButSaid
-	warnings := strings.Join(warningsOf(o), "\n")
-	for _, resource := range slices.Sorted(maps.Keys(faults)) {
-		t.Errorf("exit 0 with a fault in %s: %s", resource, faults[resource])
-		if !strings.Contains(warnings, resource) {
-			end = wrongUnsaid
+	again.wantUndisturbed = func() {
+		for resource, fault := range s.faults(t, r.want) {
+			t.Errorf("exit 0 with a fault in %s: %s", resource, fault)
 		}
 	}
-	return end
+	v := again.judge(t)
+	if v.ending != finishedAlone {
+		t.Logf("the first run:\n%s%s", l.Stdout, l.Stderr)
+	}
+	r.board.add(row, signal, v)
+	return true
 }
 
 // faults says what is wrong after an apply of the second day has exited with 0, by resource.

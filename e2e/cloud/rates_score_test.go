@@ -12,8 +12,6 @@ import (
 	"syscall"
 	"testing"
 	"text/tabwriter"
-
-	"github.com/captf/captf-runner/e2e/internal/harness"
 )
 
 // ending is what has become of an interrupted apply after its command was repeated.
@@ -21,18 +19,24 @@ type ending string
 
 const (
 	finishedAlone ending = "finished"
-	stoppedToAsk  ending = "asked"
-	endedInError  ending = "failed"
-	wrongButSaid  ending = "false 0, warned"
-	wrongUnsaid   ending = "false 0, silent"
+	// finishedAfterAnswer is a retry that has asked, and has ended as the undisturbed apply once a person had answered.
+	finishedAfterAnswer ending = "asked"
+	endedWrong          ending = "wrong"
 )
 
-var endings = []ending{finishedAlone, stoppedToAsk, endedInError, wrongButSaid, wrongUnsaid}
+var endings = []ending{finishedAlone, finishedAfterAnswer, endedWrong}
 
-// scoreboard counts the endings of trials.
+// verdict is the result of one trial.
+type verdict struct {
+	ending ending
+	causes []string // of its questions
+}
+
+// scoreboard counts the endings of trials, and the causes of their questions.
 type scoreboard struct {
-	mu   sync.Mutex
-	rows map[scoreKey]*scoreRow
+	mu     sync.Mutex
+	rows   map[scoreKey]map[ending]int
+	causes map[string]int
 }
 
 type scoreKey struct {
@@ -40,28 +44,19 @@ type scoreKey struct {
 	signal syscall.Signal
 }
 
-type scoreRow struct {
-	trials, warned int
-	endings        map[ending]int
-}
-
-func warningsOf(o harness.Outcome) []string {
-	return slices.DeleteFunc(strings.Split(o.Stderr, "\n"), func(line string) bool { return !strings.Contains(line, " level=WARN ") })
-}
-
-func (b *scoreboard) add(stack string, signal syscall.Signal, e ending, repeated harness.Outcome) {
+func (b *scoreboard) add(stack string, signal syscall.Signal, v verdict) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.rows == nil {
-		b.rows = map[scoreKey]*scoreRow{}
+		b.rows, b.causes = map[scoreKey]map[ending]int{}, map[string]int{}
 	}
 	key := scoreKey{stack, signal}
-	row := cmp.Or(b.rows[key], &scoreRow{endings: map[ending]int{}})
-	b.rows[key] = row
-	row.trials++
-	row.endings[e]++
-	if len(warningsOf(repeated)) > 0 {
-		row.warned++
+	if b.rows[key] == nil {
+		b.rows[key] = map[ending]int{}
+	}
+	b.rows[key][v.ending]++
+	for _, cause := range slices.Compact(slices.Sorted(slices.Values(v.causes))) {
+		b.causes[cause]++
 	}
 }
 
@@ -69,8 +64,8 @@ func (b *scoreboard) add(stack string, signal syscall.Signal, e ending, repeated
 func (b *scoreboard) total(signal syscall.Signal) (finished, trials int) {
 	for key, row := range b.rows {
 		if key.signal == signal {
-			finished += row.endings[finishedAlone]
-			trials += row.trials
+			finished += row[finishedAlone]
+			trials += row[finishedAlone] + row[finishedAfterAnswer] + row[endedWrong]
 		}
 	}
 	return finished, trials
@@ -79,20 +74,21 @@ func (b *scoreboard) total(signal syscall.Signal) (finished, trials int) {
 func (b *scoreboard) log(t *testing.T) {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	fmt.Fprint(table, "stack\tsignal\ttrials\t")
+	fmt.Fprint(table, "stack\tsignal\t")
 	for _, e := range endings {
 		fmt.Fprint(table, e, "\t")
 	}
-	fmt.Fprintln(table, "with a warning")
 	byName := func(a, b scoreKey) int { return cmp.Or(cmp.Compare(b.signal, a.signal), cmp.Compare(a.stack, b.stack)) }
 	for _, key := range slices.SortedFunc(maps.Keys(b.rows), byName) {
-		row := b.rows[key]
-		fmt.Fprintf(table, "%s\t%s\t%d\t", key.stack, key.signal, row.trials)
+		fmt.Fprintf(table, "\n%s\t%s\t", key.stack, key.signal)
 		for _, e := range endings {
-			fmt.Fprint(table, row.endings[e], "\t")
+			fmt.Fprint(table, b.rows[key][e], "\t")
 		}
-		fmt.Fprintln(table, row.warned)
 	}
 	_ = table.Flush() // cannot fail in memory
+	commonestFirst := func(x, y string) int { return cmp.Or(cmp.Compare(b.causes[y], b.causes[x]), cmp.Compare(x, y)) }
+	for _, cause := range slices.SortedFunc(maps.Keys(b.causes), commonestFirst) {
+		fmt.Fprintf(&text, "\n%d asked because of %s", b.causes[cause], cause)
+	}
 	t.Logf("the rates:\n%s", &text)
 }

@@ -15,39 +15,51 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/runner/result"
 )
 
 const serviceTrials = 6
 
-// serviceRates kills first applies of a Job that configures its own PostgreSQL or Vault, and as many of the bare runtime.
+// ownService has the flags that docs/job.md advises for a service that nobody else configures.
+var ownService = []string{"--adopt-by-name", "--on-unknown=continue"}
+
+// serviceRates kills first applies of a Job that configures its own PostgreSQL or Vault: with default flags, with
+// [ownService], and without the runner.
 func serviceRates(t *testing.T) {
 	servers := startServices(t)
 	for _, row := range []struct {
 		root     string
-		toFinish int
+		toFinish int // with [ownService]
 	}{{"postgresql", serviceTrials * 5 / 6}, {"policies", serviceTrials * 5 / 6}, {"mounts", 0}} {
 		t.Run(row.root, func(t *testing.T) {
-			var ofRunner, ofBare scoreboard
+			var byDefault, withFlags, ofBare scoreboard
+			t.Cleanup(func() {
+				byDefault.log(t)
+				withFlags.log(t)
+				ofBare.log(t)
+				finished, trials := withFlags.total(syscall.SIGKILL)
+				bare, _ := ofBare.total(syscall.SIGKILL)
+				if want := max(row.toFinish, bare); trials == serviceTrials && finished < want {
+					t.Errorf("%d of %d finished with no person, want at least %d", finished, trials, want)
+				}
+			})
 			series := map[string]serviceSeries{}
 			for _, runtime := range runtimes {
 				series[runtime] = measureService(t, servers, runtime, row.root)
 			}
 			for i := range serviceTrials {
-				t.Run(fmt.Sprintf("%02d", i), func(t *testing.T) {
-					r := series[runtimes[i%2]]
-					end, o := r.killJob(t, rand.New(rand.NewPCG(95, uint64(i))))
-					ofRunner.add(row.root, syscall.SIGKILL, end, o)
-					ofBare.add(row.root+", bare", syscall.SIGKILL, r.killBare(t, rand.New(rand.NewPCG(95, uint64(i)))), harness.Outcome{})
+				r := series[runtimes[i%2]]
+				moments := func() *rand.Rand { return rand.New(rand.NewPCG(95, uint64(i))) }
+				t.Run(fmt.Sprintf("default-%02d", i), func(t *testing.T) { byDefault.add(row.root, syscall.SIGKILL, r.killJob(t, moments())) })
+				t.Run(fmt.Sprintf("flags-%02d", i), func(t *testing.T) {
+					withFlags.add(row.root+", with flags", syscall.SIGKILL, r.killJob(t, moments(), ownService...))
 				})
-			}
-			ofRunner.log(t)
-			ofBare.log(t)
-			finished, trials := ofRunner.total(syscall.SIGKILL)
-			bare, _ := ofBare.total(syscall.SIGKILL)
-			if want := max(row.toFinish, bare); trials == serviceTrials && finished < want {
-				t.Errorf("%d of %d finished with no person, want at least %d", finished, trials, want)
+				t.Run(fmt.Sprintf("bare-%02d", i), func(t *testing.T) {
+					ofBare.add(row.root+", bare", syscall.SIGKILL, verdict{ending: r.killBare(t, moments())})
+				})
 			}
 		})
 	}
@@ -61,15 +73,15 @@ type serviceSeries struct {
 	want           map[string]int
 }
 
-// serviceJob is the example's Job with the flags for one's own service.
+// serviceJob is the example's Job with a root for PostgreSQL or Vault.
 type serviceJob struct {
 	*jobSite
 	service *serviceSite
 }
 
-func (r serviceSeries) newJob(t *testing.T) serviceJob {
-	s := newJobSite(t, r.runtime, r.root, 1)
-	s.flags = []string{"--adopt-by-name", "--on-unknown=continue", "--pass-env=TF_DISABLE_PLUGIN_TLS", "--outputs-file", s.Files + "/outputs.json"}
+func (r serviceSeries) newJob(t *testing.T, flags ...string) serviceJob {
+	s := jobRow{root: r.root, day: 1}.newSite(t, r.runtime)
+	s.flags = append([]string{"--pass-env=TF_DISABLE_PLUGIN_TLS", "--outputs-file", s.Files + "/outputs.json"}, flags...)
 	return serviceJob{s, r.servers.use(t, s.site)}
 }
 
@@ -83,44 +95,22 @@ func measureService(t *testing.T, servers services, runtime, root string) servic
 	return r
 }
 
-func (r serviceSeries) killJob(t *testing.T, random *rand.Rand) (ending, harness.Outcome) {
-	s := r.newJob(t)
+// killJob kills one apply at a time, and lets the retries run side by side.
+func (r serviceSeries) killJob(t *testing.T, random *rand.Rand, flags ...string) verdict {
+	s := r.newJob(t, flags...)
 	for !s.kill(t, time.Duration(random.Float64()*float64(r.took))) {
-		s = r.newJob(t)
+		s = r.newJob(t, flags...)
 	}
-	o := s.startPod(t).Finish(t)
-	warnings := strings.Join(warningsOf(o), "\n")
-	t.Logf("exit %d; %s\n%s", o.Code, recovered(o), warnings)
-	if o.Code == result.ExitPerson {
-		if changeBegins.MatchString(o.Stdout) {
-			t.Errorf("it has changed something before its question\n%s", o)
+	t.Parallel()
+	again := s.retry(t, serviceLookout{s.service, s.service.name})
+	again.wantUndisturbed = func() {
+		if diff := cmp.Diff(r.want, s.count(t)); diff != "" {
+			t.Errorf("objects (-undisturbed +retried):\n%s", diff)
 		}
-		t.Logf("it asks: %v", o.Result.Error.Resources)
-		return stoppedToAsk, o
+		s.wantLogins(t)
+		harness.WantChanges(t, s.startPod(t).Finish(t), result.Changes{})
 	}
-	end := finishedAlone
-	got := s.count(t)
-	for _, resource := range slices.Sorted(maps.Keys(got)) {
-		isMissing := got[resource] < r.want[resource] && o.Code == result.ExitDone
-		isDuplicate := got[resource] > r.want[resource]
-		if isMissing || (isDuplicate && !strings.Contains(warnings, resource)) {
-			t.Errorf("%d objects of %s, want %d\n%s", got[resource], resource, r.want[resource], o)
-			return wrongUnsaid, o
-		}
-		if isDuplicate {
-			end = wrongButSaid
-		}
-	}
-	if o.Code != result.ExitDone {
-		t.Logf("it fails: %s", o.Result.Error.Tail)
-		return endedInError, o
-	}
-	s.wantLogins(t)
-	harness.WantChanges(t, s.startPod(t).Finish(t), result.Changes{})
-	if t.Failed() {
-		return wrongUnsaid, o
-	}
-	return end, o
+	return again.judge(t)
 }
 
 // killBare judges only by the exit code and the number of objects, which favours the bare runtime.
@@ -134,11 +124,8 @@ func (r serviceSeries) killBare(t *testing.T, random *rand.Rand) ending {
 		return r.killBare(t, random)
 	}
 	s.kube.Release(t, s.kube.Holder(t))
-	switch o := s.startBare(t).Finish(t); {
-	case o.Code != 0:
-		return endedInError
-	case !maps.Equal(s.count(t), r.want):
-		return wrongUnsaid
+	if s.startBare(t).Finish(t).Code != 0 || !maps.Equal(s.count(t), r.want) {
+		return endedWrong
 	}
 	return finishedAlone
 }

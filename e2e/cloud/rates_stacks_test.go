@@ -47,6 +47,7 @@ func newSlowSite(t *testing.T, runtime, stack string) *slowSite {
 		return inSlowCluster(t, newState(t, runtime, string(root)))
 	}
 	s := &slowSite{site: newSite(t, runtime, string(root))}
+	s.useDefaults()
 	s.giveWay(t)
 	s.Write(t, "f.zip", functionZip(t))
 	s.objects = func() []string { return s.application(t) }
@@ -89,6 +90,7 @@ func (s *site) application(t *testing.T) []string {
 
 func inSlowCluster(t *testing.T, inner *site) *slowSite {
 	s := &slowSite{site: inner}
+	s.useDefaults()
 	s.giveWay(t)
 	n := namespace{dynamic.NewForConfigOrDie(s.kube.Server.Config()), s.kube.Object.Namespace + "-shop"}
 	s.Write(t, "terraform.tfvars.json", fmt.Sprintf(`{"namespace": %q}`, n.name))

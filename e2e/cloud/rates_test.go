@@ -20,7 +20,6 @@ import (
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/internal/text/shell"
-	"github.com/captf/captf-runner/runner/result"
 )
 
 var (
@@ -148,7 +147,7 @@ func (s *site) wantEmptyPlan(t *testing.T, variable string) {
 	}
 }
 
-// try runs the trials of one site. The second day needs another site if the first has ended with a question.
+// try runs the trials of one site. The second day needs another site if the first has ended wrong.
 func (r *rates) try(t *testing.T, trials []trial) {
 	s := newSlowSite(t, trials[0].runtime, trials[0].stack)
 	if trials[0].day == 1 {
@@ -175,7 +174,8 @@ func (r *rates) postpone(later trial) {
 func (r *rates) interrupt(t *testing.T, s *slowSite, trial trial) (finished bool) {
 	want := r.want[trial.stack][trial.day]
 	moment := time.Duration(trial.share * float64(want.took)).Round(time.Millisecond)
-	approved := s.approve(t, "--var", days[trial.day])
+	flags := []string{"--var", days[trial.day]}
+	approved := s.approve(t, flags...)
 	l := s.begin(t, approved...)
 	time.Sleep(moment)
 	if isComplete(l) { // that would count as a success
@@ -186,29 +186,18 @@ func (r *rates) interrupt(t *testing.T, s *slowSite, trial trial) (finished bool
 	s.signal = trial.signal
 	s.end(t, l)
 	time.Sleep(writeTime) // for the requests that are under way
-	s.writes.Store(0)
-	o := s.Run(t, "apply", s.nextJob(t, approved...)...)
-	t.Logf("%s, %s, %s, %s after %s: exit %d; %s", trial.stack, days[trial.day], trial.runtime, trial.signal, moment, o.Code, recovered(o))
-	end := endedInError
-	switch {
-	case o.Code == 0:
-		end = finishedAlone
+	t.Logf("%s, %s, %s, %s after %s", trial.stack, days[trial.day], trial.runtime, trial.signal, moment)
+	again := s.retryOf(t, flags, approved, func() int { return int(s.writes.Load()) })
+	again.wantUndisturbed = func() {
 		s.wantEmptyPlan(t, days[trial.day])
 		if diff := cmp.Diff(want.objects, s.objects()); diff != "" {
 			t.Errorf("objects (-undisturbed +resumed):\n%s", diff)
 		}
-		if t.Failed() {
-			end = wrongUnsaid
-		}
-	case o.Code == result.ExitPerson && s.writes.Load() == 0:
-		end = stoppedToAsk
-		t.Logf("%s\nthe objects: %q", o.Result.Error.Tail, slices.Compact(s.objects()))
-	default:
-		t.Errorf("exit %d after %d writes", o.Code, s.writes.Load())
 	}
-	if t.Failed() || o.Code != 0 {
-		t.Logf("the first run:\n%s\nthe second run: %s", l.Stdout, o)
+	v := again.judge(t)
+	if v.ending != finishedAlone {
+		t.Logf("the first run:\n%s", l.Stdout)
 	}
-	r.board.add(trial.stack, trial.signal, end, o)
-	return o.Code == 0
+	r.board.add(trial.stack, trial.signal, v)
+	return v.ending != endedWrong
 }

@@ -129,6 +129,7 @@ func (s services) logsIn(t *testing.T, role, password string) bool {
 
 // vaultData has the fields of all answers that the tests read.
 type vaultData struct {
+	ID          string
 	Keys        []string
 	DisplayName string `json:"display_name"`
 	Policy      string

@@ -6,9 +6,11 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -109,12 +111,7 @@ func (s *site) useCluster(t *testing.T) *holdingCluster {
 	if _, err := s.kube.Server.Clientset().RbacV1().ClusterRoleBindings().Create(t.Context(), binding, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	s.Mirror = t.TempDir()
-	for _, mirror := range []string{tools.Clouds(t), tools.Providers(t)} {
-		if err := os.CopyFS(s.Mirror, os.DirFS(mirror)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	s.Mirror = joinMirrors(t, tools.Clouds(t), tools.Providers(t))
 	cluster := &holdingCluster{server: s.kube.Server.Forward(t)}
 	proxy := httptest.NewTLSServer(cluster)
 	t.Cleanup(proxy.Close)
@@ -122,6 +119,20 @@ func (s *site) useCluster(t *testing.T) *holdingCluster {
 provider "kubernetes" { config_path = %[1]q }
 provider "helm" { kubernetes = { config_path = %[1]q } }`, kubetest.Redirect(t, s.kube.Kubeconfig, proxy.URL, proxy.Certificate())))
 	return cluster
+}
+
+// joinMirrors returns a mirror with links to the providers of others. A copy would take a gigabyte.
+func joinMirrors(t *testing.T, mirrors ...string) string {
+	joined := t.TempDir()
+	for _, mirror := range mirrors {
+		packages, err := fs.Glob(os.DirFS(mirror), "*/*/*/*/*") // host, namespace, type, version, platform
+		must(t, err)
+		for _, at := range packages {
+			must(t, os.MkdirAll(filepath.Join(joined, filepath.Dir(at)), 0o755))
+			must(t, os.Symlink(filepath.Join(mirror, at), filepath.Join(joined, at)))
+		}
+	}
+	return joined
 }
 
 func TestKillOfManifestsAndReleasesInANewNamespaceAsksNothing(t *testing.T) {

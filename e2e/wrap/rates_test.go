@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -159,8 +160,38 @@ var changeBegins = regexp.MustCompile(`: (Creating|Modifying|Destroying)\.\.\.`)
 
 func (p *pod) changesBegun() int { return len(changeBegins.FindAllString(p.String(), -1)) }
 
-// TestRates disturbs each command at random moments, lets the next pod repeat it with wrap's defaults, and compares
-// the objects with those of the bare, undisturbed command.
+// maxAnswers is how often a person answers before a trial counts as wrong. Each unit of Terragrunt may ask in its turn.
+const maxAnswers = 4
+
+var (
+	// printedCommand matches an answer in a pod's output, without the prefix that Terragrunt gives each line.
+	printedCommand = regexp.MustCompile(`(if the run has made (?:it|them all|none)).*?: (captf state recover .*)`)
+	askedAbout     = regexp.MustCompile(`--(?:import|dismiss) '?([^=' ]+)`)
+)
+
+// answerTruthfully runs the commands that a pod has printed. Nobody else makes objects at a site, so a person accepts each
+// candidate, and dismisses a question that has none.
+func (s *site) answerTruthfully(asked *pod) {
+	s.Helper()
+	var accepted string
+	for _, answer := range printedCommand.FindAllStringSubmatch(asked.String(), -1) {
+		command := answer[2]
+		resource := askedAbout.FindStringSubmatch(command)[1]
+		switch {
+		case strings.Contains(command, "IMPORT_ID"):
+		case answer[1] != "if the run has made none":
+			accepted = resource
+			s.captf(command)
+		case resource == accepted:
+			accepted = ""
+		default:
+			s.captf(command)
+		}
+	}
+}
+
+// TestRates disturbs each command at random moments, lets the next pod repeat it with wrap's defaults, answers its
+// questions, and compares the objects with those of the bare, undisturbed command.
 func TestRates(t *testing.T) {
 	for _, c := range subjects {
 		t.Run(c.name, func(t *testing.T) {
@@ -182,14 +213,27 @@ func TestRates(t *testing.T) {
 			}
 			var mu sync.Mutex
 			endings := map[string]int{}
+			finish := func(t *testing.T, how string, retry func() (isAsked bool)) {
+				ending := "wrong" // unless the retry returns, and has failed no check
+				defer func() {
+					mu.Lock()
+					defer mu.Unlock()
+					endings[how+", "+ending]++
+				}()
+				isAsked := retry()
+				if t.Failed() {
+					t.FailNow()
+				}
+				ending = map[bool]string{false: "finished", true: "asked"}[isAsked]
+			}
 			t.Cleanup(func() {
 				t.Logf("%s: %v", c.name, endings)
 				if endings["killed, finished"]+endings["killed, asked"] == 24 && endings["killed, finished"] < c.mustFinish {
 					t.Errorf("want %d of 24 kills finished", c.mustFinish)
 				}
 			})
-			// Each trial takes a site through the three days, and disturbs each of them. A question ends it early, so
-			// the days that are left get a site of their own.
+			// Each trial takes a site through the three days, and disturbs each of them. A day that ends before its
+			// signal is tried again, on a new site.
 			for trial := range 12 {
 				if trial >= 8 && !c.aims {
 					break // the aimed evictions are the harder ones
@@ -223,22 +267,19 @@ func TestRates(t *testing.T) {
 						} else if signal == syscall.SIGTERM && code != result.ExitRetry {
 							t.Errorf("exit %d after an eviction\n%s", code, first)
 						}
-						ending := "finished"
-						switch retry := c.start(s, trial, d); {
-						case retry.wait() == result.ExitPerson && signal == syscall.SIGKILL:
-							t.Logf("day %d asks:\n%s", d, &retry.stderr)
-							ending, s = "asked", nil
-						default:
+						finish(t, how, func() (isAsked bool) {
+							retry := c.start(s, trial, d)
+							for answers := 0; retry.wait() == result.ExitPerson && signal == syscall.SIGKILL && answers < maxAnswers; answers++ {
+								isAsked = true
+								t.Logf("day %d asks:\n%s", d, retry)
+								s.answerTruthfully(retry)
+								retry = c.start(s, trial, d)
+							}
 							retry.ends(0).isProtected()
 							wantSame(t, fmt.Sprintf("objects of day %d\n%s%s", d, first, retry), objects[d], s.objects())
 							s.wantNothingLeft()
-						}
-						if t.Failed() {
-							t.FailNow()
-						}
-						mu.Lock()
-						endings[how+", "+ending]++
-						mu.Unlock()
+							return isAsked
+						})
 					}
 				})
 			}

@@ -76,7 +76,7 @@ resource "kubernetes_config_map_v1" "revision" {
   for_each = toset(["a", "b"])
   metadata {
     namespace     = local.namespaces[each.key]
-    generate_name = "revision-"
+    generate_name = "revision-${each.key}-"
   }
   data = { day = var.day }
 }
