@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -70,7 +71,9 @@ func TestTokenThatTheServerHasMadeIsOfferedInAQuestion(t *testing.T) {
 	o := s.Must(t, result.ExitPerson, "destroy")
 	for name := range s.passwords(t) {
 		id := s.kube.Object.Namespace + "/" + name
-		harness.CheckText(t, o.Stdout, []string{"run this to accept " + id})
+		if !strings.Contains(o.Stdout, "run this to accept "+id) {
+			t.Errorf("the question does not offer %s\n%s", id, o)
+		}
 		harness.RecoverAsTold(t, o.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--import", token+"="+id)
 	}
 	harness.WantChanges(t, s.Must(t, 0, "destroy"), result.Changes{Destroy: 1})
