@@ -9,6 +9,7 @@ import (
 func TestNoMachineCanBeRepeated(t *testing.T) {
 	for kind, want := range map[string]bool{
 		"aws_s3_bucket_policy": true, "openstack_lb_member_v2": true, "google_compute_instance_group_membership": true,
+		"postgresql_grant": true, "postgresql_role": false,
 		"aws_s3_object": false, "google_secret_manager_secret_version": false, "oci_core_network_security_group_security_rule": false,
 		"aws_instance": false, "oci_core_instance": false, "openstack_compute_instance_v2": false, "google_compute_instance": false, "other_thing": false,
 	} {
