@@ -53,8 +53,8 @@ func everythingIn(groups ...string) []rbacv1.PolicyRule {
 var configMaps = []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"*"}}}
 
 var jobRows = []jobRow{
-	{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 0.9, everythingIn("*"), nil},
-	{"without-crds", "bootstrap", 1, 3 * trialsPerSeed, 0.9, everythingIn("", rbacv1.GroupName), nil},
+	{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 68.0 / 72, everythingIn("*"), nil},
+	{"without-crds", "bootstrap", 1, 3 * trialsPerSeed, 68.0 / 72, everythingIn("", rbacv1.GroupName), nil},
 	{"adopting", "bootstrap", 1, trialsPerSeed, 0.9, everythingIn("*"), []string{"--adopt-by-name"}},
 	{"tenants", "tenants", 1, 20, 0.9, configMaps, nil},
 	{"installs", "charts", 1, 10, 0.9, everythingIn("*"), nil},
@@ -99,7 +99,7 @@ func (row jobRow) run(t *testing.T) {
 				}
 				harness.WantChanges(t, s.startPod(t).Finish(t), result.Changes{})
 			}
-			board.add(row.name, syscall.SIGKILL, again.judge(t))
+			again.judge(t, func(v verdict) { board.add(row.name, syscall.SIGKILL, v) })
 		})
 	}
 }

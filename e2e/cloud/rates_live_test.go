@@ -202,11 +202,12 @@ func (r *liveSeries) interrupt(t *testing.T, runtime string, isApproved bool, si
 			t.Errorf("exit 0 with a fault in %s: %s", resource, fault)
 		}
 	}
-	v := again.judge(t)
-	if v.ending != finishedAlone {
-		t.Logf("the first run:\n%s%s", l.Stdout, l.Stderr)
-	}
-	r.board.add(row, signal, v)
+	again.judge(t, func(v verdict) {
+		if v.ending != finishedAlone {
+			t.Logf("the first run:\n%s%s", l.Stdout, l.Stderr)
+		}
+		r.board.add(row, signal, v)
+	})
 	return true
 }
 

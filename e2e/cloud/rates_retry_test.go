@@ -29,9 +29,16 @@ type retry struct {
 }
 
 // judge repeats the command, does what each stop advises, and then looks at what exists. Any failure of the test makes
-// the trial wrong.
-func (r retry) judge(t *testing.T) (v verdict) {
-	v.ending = finishedAlone
+// the trial wrong. It passes its verdict to record, even if the test ends early.
+func (r retry) judge(t *testing.T, record func(verdict)) {
+	v := verdict{ending: finishedAlone}
+	defer func() {
+		if t.Failed() {
+			v.ending = endedWrong
+		}
+		t.Logf("the ending: %s", v.ending)
+		record(v)
+	}()
 	o, isChanged := r.repeat()
 	for answers := 0; o.Code == result.ExitPerson && answers < maxAnswers && !t.Failed(); answers++ {
 		t.Logf("it asks: %s", o)
@@ -53,10 +60,8 @@ func (r retry) judge(t *testing.T) (v verdict) {
 	}
 	if o.Code != result.ExitDone || t.Failed() {
 		t.Errorf("the last run: %s", o)
-		v.ending = endedWrong
 	}
-	t.Logf("%s; %s", v.ending, recovered(o))
-	return v
+	t.Log(recovered(o))
 }
 
 // particulars matches the end of a reason, from its first mention of a candidate or a time.

@@ -31,9 +31,10 @@ var ownService = []string{"--adopt-by-name", "--on-unknown=continue"}
 func serviceRates(t *testing.T) {
 	servers := startServices(t)
 	for _, row := range []struct {
-		root     string
-		toFinish int // with [ownService]
-	}{{"postgresql", serviceTrials * 5 / 6}, {"policies", serviceTrials * 5 / 6}, {"mounts", 0}} {
+		root string
+		// takesFlags is false for a root with a token and a CA, which --on-unknown=continue is known to make twice.
+		takesFlags bool
+	}{{"postgresql", true}, {"policies", true}, {"mounts", false}} {
 		t.Run(row.root, func(t *testing.T) {
 			var byDefault, withFlags, ofBare scoreboard
 			t.Cleanup(func() {
@@ -42,7 +43,7 @@ func serviceRates(t *testing.T) {
 				ofBare.log(t)
 				finished, trials := withFlags.total(syscall.SIGKILL)
 				bare, _ := ofBare.total(syscall.SIGKILL)
-				if want := max(row.toFinish, bare); trials == serviceTrials && finished < want {
+				if want := max(serviceTrials*5/6, bare); trials == serviceTrials && finished < want {
 					t.Errorf("%d of %d finished with no person, want at least %d", finished, trials, want)
 				}
 			})
@@ -53,10 +54,14 @@ func serviceRates(t *testing.T) {
 			for i := range serviceTrials {
 				r := series[runtimes[i%2]]
 				moments := func() *rand.Rand { return rand.New(rand.NewPCG(95, uint64(i))) }
-				t.Run(fmt.Sprintf("default-%02d", i), func(t *testing.T) { byDefault.add(row.root, syscall.SIGKILL, r.killJob(t, moments())) })
-				t.Run(fmt.Sprintf("flags-%02d", i), func(t *testing.T) {
-					withFlags.add(row.root+", with flags", syscall.SIGKILL, r.killJob(t, moments(), ownService...))
+				t.Run(fmt.Sprintf("default-%02d", i), func(t *testing.T) {
+					r.killJob(t, moments()).judge(t, func(v verdict) { byDefault.add(row.root, syscall.SIGKILL, v) })
 				})
+				if row.takesFlags {
+					t.Run(fmt.Sprintf("flags-%02d", i), func(t *testing.T) {
+						r.killJob(t, moments(), ownService...).judge(t, func(v verdict) { withFlags.add(row.root+", with flags", syscall.SIGKILL, v) })
+					})
+				}
 				t.Run(fmt.Sprintf("bare-%02d", i), func(t *testing.T) {
 					ofBare.add(row.root+", bare", syscall.SIGKILL, verdict{ending: r.killBare(t, moments())})
 				})
@@ -96,7 +101,7 @@ func measureService(t *testing.T, servers services, runtime, root string) servic
 }
 
 // killJob kills one apply at a time, and lets the retries run side by side.
-func (r serviceSeries) killJob(t *testing.T, random *rand.Rand, flags ...string) verdict {
+func (r serviceSeries) killJob(t *testing.T, random *rand.Rand, flags ...string) retry {
 	s := r.newJob(t, flags...)
 	for !s.kill(t, time.Duration(random.Float64()*float64(r.took))) {
 		s = r.newJob(t, flags...)
@@ -110,7 +115,7 @@ func (r serviceSeries) killJob(t *testing.T, random *rand.Rand, flags ...string)
 		s.wantLogins(t)
 		harness.WantChanges(t, s.startPod(t).Finish(t), result.Changes{})
 	}
-	return again.judge(t)
+	return again
 }
 
 // killBare judges only by the exit code and the number of objects, which favours the bare runtime.

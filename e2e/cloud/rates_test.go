@@ -194,10 +194,11 @@ func (r *rates) interrupt(t *testing.T, s *slowSite, trial trial) (finished bool
 			t.Errorf("objects (-undisturbed +resumed):\n%s", diff)
 		}
 	}
-	v := again.judge(t)
-	if v.ending != finishedAlone {
-		t.Logf("the first run:\n%s", l.Stdout)
-	}
-	r.board.add(trial.stack, trial.signal, v)
-	return v.ending != endedWrong
+	again.judge(t, func(v verdict) {
+		if v.ending != finishedAlone {
+			t.Logf("the first run:\n%s", l.Stdout)
+		}
+		r.board.add(trial.stack, trial.signal, v)
+	})
+	return !t.Failed()
 }

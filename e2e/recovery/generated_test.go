@@ -82,7 +82,7 @@ func TestTokenThatTheServerHasMadeIsOfferedInAQuestion(t *testing.T) {
 	}
 }
 
-// The other cluster looks like the runner's, as after a restore from a backup. Only the UIDs differ.
+// The other cluster looks like the runner's, as after a restore with Velero: it has a Secret with the journal's name.
 func TestOwnClusterSaysNothingAboutATokenInAnother(t *testing.T) {
 	s := newTokenSite(t)
 	other, namespace := kubetest.Start(t), s.kube.Object.Namespace

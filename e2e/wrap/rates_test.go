@@ -165,27 +165,22 @@ const maxAnswers = 4
 
 var (
 	// printedCommand matches an answer in a pod's output, without the prefix that Terragrunt gives each line.
-	printedCommand = regexp.MustCompile(`(if the run has made (?:it|them all|none)).*?: (captf state recover .*)`)
-	askedAbout     = regexp.MustCompile(`--(?:import|dismiss) '?([^=' ]+)`)
+	printedCommand = regexp.MustCompile(`if the run has made .*?: (captf state recover .*)`)
+	// askedAbout matches a command from its first answer on, and has the resource as a group.
+	askedAbout = regexp.MustCompile(`--(?:import|dismiss) '?([^=' ]+).*`)
 )
 
 // answerTruthfully runs the commands that a pod has printed. Nobody else makes objects at a site, so a person accepts each
 // candidate, and dismisses a question that has none.
 func (s *site) answerTruthfully(asked *pod) {
 	s.Helper()
-	var accepted string
+	isAnswered := map[string]bool{} // an import is printed before the dismissal, and Terragrunt may print both twice
 	for _, answer := range printedCommand.FindAllStringSubmatch(asked.String(), -1) {
-		command := answer[2]
-		resource := askedAbout.FindStringSubmatch(command)[1]
-		switch {
-		case strings.Contains(command, "IMPORT_ID"):
-		case answer[1] != "if the run has made none":
-			accepted = resource
-			s.captf(command)
-		case resource == accepted:
-			accepted = ""
-		default:
-			s.captf(command)
+		command := answer[1]
+		subject := askedAbout.ReplaceAllString(command, "$1")
+		if !strings.Contains(command, "IMPORT_ID") && !isAnswered[subject] {
+			isAnswered[subject] = true
+			s.captf(strings.Replace(command, "--dismiss ADDRESS", "--dismiss-unknown", 1))
 		}
 	}
 }

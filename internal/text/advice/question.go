@@ -19,7 +19,7 @@ type Question struct {
 }
 
 // ListRights comes before the questions of a run with [cause.Stop.ListFailed].
-const ListRights = "the provider needs the rights to list these kinds and customresourcedefinitions (see deploy/list-crds.yaml); " +
+const ListRights = "the provider needs the rights to list these kinds and, unless it uses the Job's own account, customresourcedefinitions (see deploy/list-crds.yaml); " +
 	"with them, the same command may finish"
 
 // Undeclared is the reason for a question with [cause.Object.Undeclared].

@@ -71,10 +71,11 @@ func (s Observed) foundDrift(check *history.Run) Finding {
 	counts := result.Plan{Create: d.Create, Update: d.Update, Replace: d.Replace, Delete: d.Delete}
 	f := Finding{Level: Note, Next: s.whatHappened(check), Text: check.Name() + " found drift, which an apply would undo: " + counts.Summary()}
 	var undo string
-	switch applied := s.Summary.Applied; {
-	case applied != nil && applied.Command != "" && s.Summary.Unfinished != nil:
+	isRecorded := s.Summary.Applied != nil && s.Summary.Applied.Command != ""
+	switch {
+	case isRecorded && s.Summary.Unfinished != nil:
 		return f // the recorded root is the one that has failed
-	case applied != nil && applied.Command != "":
+	case isRecorded:
 		undo = s.command("launch apply", "--recorded")
 	case len(s.Conditions) > 0:
 		undo = fmt.Sprintf("%s annotate workspace %s -n %s --overwrite %s=%s", s.Kubectl, s.Object.Name, s.Object.Namespace, launch.AnnotationApplyNow, shell.Quote(check.ID()))
