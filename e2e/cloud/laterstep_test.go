@@ -64,6 +64,10 @@ func TestUpdatesThatAreCutOffBeforeTheirLastStep(t *testing.T) {
 
 	machine := onlyMatch(t, `<instanceId>(.*?)<`, s.cloud.Query(t, "ec2", "Action=DescribeInstances"))
 	s.cloud.Query(t, "ec2", "Action=StartInstances&InstanceId.1="+machine)
-	wantInLog(t, s.Must(t, 0, "apply"), `ends this warning" resources=aws_lambda_function.shop`)
+	o = s.Must(t, result.ExitPerson, "apply") // no status shows whether a version was published
+	if !slices.Equal(asked(o), unfinished[1:]) {
+		t.Fatalf("want a stop for the function alone\n%s", o)
+	}
 	s.dismiss(t, "aws_lambda_function.shop")
+	s.Must(t, 0, "apply")
 }

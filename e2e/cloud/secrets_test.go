@@ -250,14 +250,18 @@ func TestRoleThatKeepsALostPassword(t *testing.T) {
 		return approved
 	}
 	onServices(t, roles, map[string]func(*testing.T, *serviceSite){
-		"an apply warns": func(t *testing.T, s *serviceSite) {
+		"an apply asks, and its advice works": func(t *testing.T, s *serviceSite) {
 			kill(t, s)
-			wantStale(t, warnings(s.Must(t, 0, "apply", s.nextJob(t)...)), stale...)
-			s.wantDead(t, "role app")
+			o := s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...)
+			wantSaid(t, o.Stdout, "it would keep its old password")
+			s.query(t, "DROP ROLE "+s.name+"_app")
+			s.answer(t, o, "once it is gone, dismiss it")
+			s.Must(t, 0, "apply")
+			s.wantDead(t)
 		},
 		"a resumed apply stops, and its advice works": func(t *testing.T, s *serviceSite) {
 			approved := kill(t, s)
-			wantStale(t, warnings(s.Must(t, 0, "recover", s.nextJob(t)...)), stale...)
+			wantSaid(t, s.Must(t, result.ExitPerson, "recover", s.nextJob(t)...).Stdout, "it would keep its old password")
 			wantStale(t, s.Must(t, result.ExitPerson, "apply", s.nextJob(t, approved...)...).LastLine(), stale...)
 			wantStale(t, warnings(s.Must(t, 0, "plan", s.nextJob(t, "--plan-key-file", s.PlanKey(t))...)), stale...)
 			wantStale(t, warnings(s.Must(t, 0, "apply", s.nextJob(t, s.approve(t, "--replace", role)...)...)))
