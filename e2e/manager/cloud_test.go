@@ -104,6 +104,12 @@ func (g *gate) count(write string) int {
 	return len(slices.DeleteFunc(slices.Clone(g.writes), func(other string) bool { return other != write }))
 }
 
+func (g *gate) hasWrites() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return len(g.writes) > 0
+}
+
 // fields are those of an object in JSON.
 type fields map[string]any
 

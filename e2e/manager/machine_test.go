@@ -138,7 +138,8 @@ func TestKilledPoolGoesOnWithNewBootstrapData(t *testing.T) {
 	}
 }
 
-// Each signal comes after the plan, because an earlier one leaves nothing to recover.
+// Each signal comes after the first write. How long a provider takes to send that depends on the machine's load, and a
+// kill in that time may need a dismissal, as TestKillAtEachWrite shows.
 func TestKillAtRandomMoments(t *testing.T) {
 	for _, on := range []machineCloud{onGoogle, onAzure, onOpenStack, onOCI, onAWS} {
 		t.Run(on.name, func(t *testing.T) {
@@ -172,9 +173,9 @@ func (c machineCloud) wantRate(t *testing.T, signal syscall.Signal, span time.Du
 	}
 }
 
-func (r *rendered) awaitPlan(l *harness.Live) {
-	l.AwaitLong(r.t, "the apply has its plan", func() bool {
-		return slices.ContainsFunc(r.kube.Journal(r.t).Runs, func(run journal.Run) bool { return len(run.Entries) > 0 })
+func (r *rendered) awaitFirstWrite(l *harness.Live) {
+	l.AwaitLong(r.t, "the cloud has had a write, and the journal has the plan", func() bool {
+		return r.hasWrites() && slices.ContainsFunc(r.kube.Journal(r.t).Runs, func(run journal.Run) bool { return len(run.Entries) > 0 })
 	})
 }
 
@@ -188,10 +189,10 @@ func (r *rendered) awaitCreates(l *harness.Live, delay time.Duration) {
 	})
 }
 
-// timeCreates returns how long an apply takes from its plan to the end of its last create.
+// timeCreates returns how long an apply takes from its first write to the end of its last create.
 func (r *rendered) timeCreates() time.Duration {
 	l := r.Start(r.t, "apply", r.flags(job{op: "apply"})...)
-	r.awaitPlan(l)
+	r.awaitFirstWrite(l)
 	began := time.Now()
 	r.awaitCreates(l, r.Timeout)
 	span := time.Since(began)
@@ -205,7 +206,7 @@ func (r *rendered) timeCreates() time.Duration {
 func (c machineCloud) survives(t *testing.T, signal syscall.Signal, delay time.Duration) bool {
 	r := c.newMachine(t)
 	r.interrupt(signal, func(l *harness.Live) {
-		r.awaitPlan(l)
+		r.awaitFirstWrite(l)
 		r.awaitCreates(l, delay)
 	})
 	t.Logf("%s after %s, with the writes %q", signal, delay, r.writes)
