@@ -129,7 +129,7 @@ func killSecondApply(t *testing.T, runtime tools.Runtime, root, point string) *s
 			return false
 		}
 		isOnlyAnUpdate := strings.HasSuffix(point, "update-a")
-		return isOnlyAnUpdate || (len(runs) == 1 && time.Since(runs[0].LastWrite) > 300*time.Millisecond)
+		return isOnlyAnUpdate || (len(runs) == 1 && !runs[0].Busy && time.Since(runs[0].LastWrite) > 300*time.Millisecond)
 	})
 	l.KillPod(t)
 	return &site{f, k}
