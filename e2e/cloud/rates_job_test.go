@@ -55,7 +55,7 @@ var configMaps = []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []stri
 var jobRows = []jobRow{
 	{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 68.0 / 72, everythingIn("*"), nil},
 	{"without-crds", "bootstrap", 1, 3 * trialsPerSeed, 68.0 / 72, everythingIn("", rbacv1.GroupName), nil},
-	{"adopting", "bootstrap", 1, trialsPerSeed, 0.9, everythingIn("*"), []string{"--adopt-by-name"}},
+	{"adopting", "bootstrap", 1, trialsPerSeed, 68.0 / 72, everythingIn("*"), []string{"--adopt-by-name"}},
 	{"tenants", "tenants", 1, 20, 0.9, configMaps, nil},
 	{"installs", "charts", 1, 10, 0.9, everythingIn("*"), nil},
 	{"upgrades", "charts", 2, 6, 0.8, everythingIn("*"), nil},

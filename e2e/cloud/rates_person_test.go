@@ -12,8 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	rbacv1 "k8s.io/api/rbac/v1"
-
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -102,12 +100,11 @@ func (p person) answerAbout(t *testing.T, resource, answers string) {
 }
 
 func (p person) run(t *testing.T, command, importID string) {
-	all := rbacv1.PolicyRule{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"*"}}
 	kube := p.site.kube
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
 	cmd.Env = []string{
 		"PATH=" + filepath.Dir(tools.Build(t, "./cmd/captf")), "HOME=" + p.site.Dir, "IMPORT_ID=" + importID,
-		"KUBECONFIG=" + kube.Server.Kubeconfig(t, kube.Object.Namespace, []rbacv1.PolicyRule{all}),
+		"KUBECONFIG=" + kube.Server.Kubeconfig(t, kube.Object.Namespace, everythingIn("*")),
 	}
 	out, err := cmd.CombinedOutput()
 	t.Logf("IMPORT_ID=%s %s\n%s", importID, command, out)
