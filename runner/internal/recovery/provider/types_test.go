@@ -20,30 +20,40 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
+// checked has the providers whose types the source may name. A table has a type of postgresql, which has no Provider.
+var checked = func() []string {
+	names := []string{"postgresql"}
+	for _, p := range known {
+		names = append(names, p.name)
+	}
+	return names
+}()
+
 // A misspelt type would silently get the general rules. The names come from this package's source, so that a new table
 // needs no change here.
 func TestTypesExist(t *testing.T) {
 	mirrors := map[string]func(testing.TB) string{
 		"aws": tools.AWS, "kubernetes": tools.Providers, "oci": tools.OCI, "openstack": tools.OpenStack,
+		"postgresql": tools.Services,
 	}
-	byProvider := map[*Provider][]mention{}
+	byProvider := map[string][]mention{}
 	for _, m := range mentions(t) {
-		p := Of(m.name)
-		if !slices.Contains(known, p) {
+		p := Of(m.name).name
+		if !slices.Contains(checked, p) {
 			t.Errorf("%s: %s is a type of no known provider", m.at, m.name)
 		}
 		byProvider[p] = append(byProvider[p], m)
 	}
-	for _, p := range known {
-		t.Run(p.name, func(t *testing.T) {
-			if p == &oci && testing.Short() {
-				t.Skip("only make full installs the oci provider")
+	for _, p := range checked {
+		t.Run(p, func(t *testing.T) {
+			if (p == "oci" || p == "postgresql") && testing.Short() {
+				t.Skip("only make full installs this provider")
 			}
-			mirror, hasOwn := mirrors[p.name]
+			mirror, hasOwn := mirrors[p]
 			if !hasOwn {
 				mirror = tools.Clouds
 			}
-			pinned := typesOf(t, p.name, mirror(t))
+			pinned := typesOf(t, p, mirror(t))
 			if len(byProvider[p]) == 0 {
 				t.Error("the source seems to name no type of this provider")
 			}
@@ -54,7 +64,7 @@ func TestTypesExist(t *testing.T) {
 				}
 				_, exists := names[m.name]
 				_, hasVersion := names[m.name+"_v1"] // the tables of kubernetes leave the suffix out
-				if !exists && (p != &kubernetes || !hasVersion) {
+				if !exists && (p != "kubernetes" || !hasVersion) {
 					t.Errorf("%s: the pinned provider has no %s", m.at, m.name)
 				}
 			}
@@ -74,10 +84,12 @@ type mention struct {
 func mentions(t *testing.T) (all []mention) {
 	files := token.NewFileSet()
 	whole := regexp.MustCompile(`^[^_]+_.*[^_]$`) // a string that ends with an underscore is a prefix
-	isType := func(e ast.Expr) bool { return whole.MatchString(textOf(e)) && slices.Contains(known, Of(textOf(e))) }
+	isType := func(e ast.Expr) bool {
+		return whole.MatchString(textOf(e)) && slices.Contains(checked, Of(textOf(e)).name)
+	}
 	seen := map[ast.Expr]bool{}
 	add := func(e ast.Expr, isDataSource bool) {
-		isProvider := slices.ContainsFunc(known, func(p *Provider) bool { return p.name == textOf(e) }) // a key for all its types
+		isProvider := slices.Contains(checked, textOf(e)) // a key for all its types
 		if textOf(e) != "" && !isProvider && !seen[e] {
 			seen[e] = true
 			all = append(all, mention{textOf(e), files.Position(e.Pos()), isDataSource})
