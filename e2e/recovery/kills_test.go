@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/stored/journal"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -89,10 +90,15 @@ func TestKills(t *testing.T) {
 		seeds, modes = 100, append(modes, "bare")
 	}
 	var mu sync.Mutex
+	var kills, resting int // of the runner: all, and those between creates
 	tally, slots := map[string]int{}, make(chan struct{}, runtime.NumCPU())
 	t.Cleanup(func() {
 		for _, row := range slices.Sorted(maps.Keys(tally)) {
 			t.Logf("%4d %s", tally[row], row)
+		}
+		// Most of an apply is sleep. A journal that stayed busy would excuse every question. A few kills prove nothing.
+		if kills >= 100 && 3*resting < kills {
+			t.Errorf("only %d of %d kills of the runner fell between creates", resting, kills)
 		}
 	})
 	for seed := range seeds {
@@ -108,6 +114,12 @@ func TestKills(t *testing.T) {
 				}
 				mu.Lock()
 				defer mu.Unlock()
+				if mode != "bare" {
+					kills++
+					if between {
+						resting++
+					}
+				}
 				tally[fmt.Sprintf("%-10s between creates: %-5t %s", mode, between, verdict)]++
 			})
 		}
@@ -129,6 +141,8 @@ func (s *site) trial(t *testing.T, m moment, mode string) (between bool, verdict
 	})
 	between = m.kill(t, start("apply"))
 	harness.Until(t, "the last requests of the dead run are carried out", func() bool { return open.Load() == 0 })
+	// A busy journal says that more creates may have begun, so a question is right. The time_sleeps make it busy too.
+	between = between && !slices.ContainsFunc(s.kube.Journal(t).Runs, func(r journal.Run) bool { return r.Busy })
 	o := start(m.next).Finish(t)
 	world, stored := s.world(t), s.stored(t)
 	if id := s.kube.Holder(t); id != "" {
