@@ -1,13 +1,16 @@
 package recovery
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -140,6 +143,37 @@ func TestMetadataTakesOnePlanAndOnlyIfItIsNeeded(t *testing.T) {
 			s.play(s.op)
 			if plans != tt.plans {
 				s.t.Errorf("%d plans list objects", plans)
+			}
+		})
+	}
+}
+
+// The provider may not list here. That matters only for an object that the runner's own client cannot read.
+func TestRightsToListAreAdvisedOnlyIfTheyCanHelp(t *testing.T) {
+	for name, tt := range map[string]struct {
+		uid      string
+		isNeeded bool
+	}{
+		"an object of the runner's cluster":  {"u", false},
+		"a namesake in the runner's cluster": {"other", true},
+	} {
+		withStack(t, name, func(s *stack) {
+			s.madeAfter(time.Hour)
+			s.listed = nil
+			s.configure = func(r *Recovery) {
+				r.Waits.GetObject = func(context.Context, string, string, string, string) ([]byte, error) {
+					return fmt.Appendf(nil, `{"metadata": {"uid": %q, "creationTimestamp": %q}}`, tt.uid, began.Add(time.Hour).Format(time.RFC3339)), nil
+				}
+			}
+			hasListed := false
+			s.onLookup = func(step.Reading) { hasListed = true }
+			s.kill()
+			res, log := s.play(s.op)
+			if res.Error == nil {
+				s.t.Fatalf("want a question\n%s", log)
+			}
+			if hasListed != tt.isNeeded || strings.Contains(log, advice.ListRights) != tt.isNeeded || strings.Contains(log, "got no list") != tt.isNeeded {
+				s.t.Errorf("the provider was asked: %t; want that, and the advice, to be %t\n%s", hasListed, tt.isNeeded, log)
 			}
 		})
 	}
