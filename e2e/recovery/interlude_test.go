@@ -107,7 +107,7 @@ func TestRetryDeletesNoMoreThanTheBareRuntime(t *testing.T) {
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()
 					harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
-						judgeRetry(t, killSecondApply(t, runtime, apply.root, point), interlude, questions[name])
+						judgeRetry(t, killSecondApply(t, runtime, apply.root, point), point, interlude, questions[name])
 					})
 				})
 			}
@@ -181,7 +181,7 @@ func (s *site) bareEnding(t *testing.T, interlude string) ending {
 	return e
 }
 
-func judgeRetry(t *testing.T, s *site, interlude, question string) {
+func judgeRetry(t *testing.T, s *site, point, interlude, question string) {
 	theirs, flags, log := s.bareEnding(t, interlude), interludes[interlude], ""
 	switch interlude {
 	case "refresh":
@@ -191,7 +191,11 @@ func judgeRetry(t *testing.T, s *site, interlude, question string) {
 	case "by hand":
 		log = s.finishByHand(t, flags...)
 	}
-	o := s.Run(t, "apply", s.nextJob(t, append(flags, "--keep-asking", "--checkpoint")...)...)
+	flags = append(flags, "--keep-asking", "--checkpoint")
+	if file, isCreate := strings.CutPrefix(point, "after-create-"); isCreate && interlude != "by hand" {
+		s.answerAboutFile(t, filepath.Join(s.Files, file), interlude == "revert", flags)
+	}
+	o := s.Run(t, "apply", s.nextJob(t, flags...)...)
 	ours := s.ending(t, log+o.Stdout, s.kube.State(t), interlude == "revert")
 	for at, n := range ours.deletes {
 		if theirs.isRight && n > theirs.deletes[at] {
@@ -217,3 +221,15 @@ func judgeRetry(t *testing.T, s *site, interlude, question string) {
 }
 
 var namesLoss = regexp.MustCompile(`give --replace|outside the state`)
+
+// answerAboutFile does what a person has to after a kill in a create of the test provider, which gives no receipts.
+func (s *site) answerAboutFile(t *testing.T, path string, isReverted bool, flags []string) {
+	asked := s.Must(t, result.ExitPerson, "apply", s.nextJob(t, flags...)...)
+	harness.RecoverAsTold(t, asked.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--import", "probe_file.a="+path)
+	if isReverted {
+		asked = s.Must(t, result.ExitPerson, "apply", flags...)
+		harness.CheckText(t, asked.Result.Error.Tail, []string{"until the root has its value"})
+		must(t, os.Remove(path))
+		harness.RecoverAsTold(t, asked.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--dismiss", "probe_file.a")
+	}
+}
