@@ -22,7 +22,9 @@ func onSmallDisk(t *testing.T, runtime tools.Runtime) (*harness.Fixture, harness
 	t.Helper()
 	f := harness.New(t, runtime, harness.NewLocal)
 	d, home := harness.SmallDisk(t, filepath.Join(f.Dir, "disk")), filepath.Join(f.Dir, "home")
-	if err := os.Mkdir(home, 0o700); err != nil {
+	// A local run stores about 100 bytes for each entry of its module's parent folders. One of them is the machine's
+	// temporary folder, whose entries must not decide whether the run fits on the disk.
+	if err := errors.Join(os.Mkdir(home, 0o700), syscall.Mount("", d.Dir, "", syscall.MS_REMOUNT, "size=16m")); err != nil {
 		t.Fatal(err)
 	}
 	f.Env = append(f.Env, "HOME="+home)
