@@ -69,10 +69,10 @@ func newJob(b *testing.B, runtime, module, backend string, settings []string) jo
 	b.Helper()
 	j := job{dir: b.TempDir(), runtime: runtime, settings: settings, mirror: tools.ReleasedMirror(b)}
 	if strings.HasPrefix(module, "aws") || module == "cloud" {
-		j.mirror = tools.ReleasedAWS(b)
+		j.mirror = tools.Released(b, "aws")
 	}
 	if module == "kubernetes" { // the caller adds its resources
-		j.mirror = tools.ReleasedProviders(b)
+		j.mirror = tools.Released(b, "providers")
 	}
 	j.env = []string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + j.dir, "TF_CLI_CONFIG_FILE=" + filepath.Join(j.dir, "cli.tfrc"),

@@ -19,7 +19,7 @@ import (
 // BenchmarkProviderCache compares init with a warm cache, which a network mirror has filled, to init with a
 // mirror in the image. The root requires the aws provider and has no resource of it, so little follows init.
 func BenchmarkProviderCache(b *testing.B) {
-	mirror := mirrortest.New(b, tools.ReleasedAWS(b), "registry.terraform.io/hashicorp/aws", "6.46.0")
+	mirror := mirrortest.New(b, tools.Released(b, "aws"), "registry.terraform.io/hashicorp/aws", "6.46.0")
 	server := httptest.NewTLSServer(mirror)
 	defer server.Close()
 	for _, runtime := range tools.Runtimes(b) {

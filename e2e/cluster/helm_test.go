@@ -65,7 +65,7 @@ func startUpgrade(t *testing.T, changes ...func(*batchv1.JobSpec)) upgrade {
 	if out, err := exec.Command("tar", "-czf", chart, "-C", dir, "shop").CombinedOutput(); err != nil {
 		t.Fatalf("tar: %v\n%s", err, out)
 	}
-	url, ca := serveToPods(t, serveMirror(t, tools.ReleasedClouds(t), "helm"))
+	url, ca := serveToPods(t, serveMirror(t, tools.Released(t, "clouds"), "helm"))
 	s.kubectl(t, "create", "configmap", "demo-root", "--from-literal=main.tf="+releaseRoot, "--from-literal=terraform.tfvars=namespace="+strconv.Quote(s.object.Namespace),
 		"--from-file="+chart, "--from-literal=ca="+ca, "--from-literal=cli.tfrc="+mirrortest.Config(url))
 	s.kubectl(t, "create", "role", "chart", "--resource=configmaps,persistentvolumeclaims", "--verb=get,create,patch,delete")

@@ -137,7 +137,7 @@ func TestCancelOfAJobWithoutAPod(t *testing.T) {
 
 // realProviders returns a network mirror with these providers of HashiCorp.
 func realProviders(t *testing.T, names ...string) http.Handler {
-	return serveMirror(t, tools.ReleasedProviders(t), names...)
+	return serveMirror(t, tools.Released(t, "providers"), names...)
 }
 
 func serveMirror(t *testing.T, mirror string, names ...string) http.Handler {

@@ -44,7 +44,7 @@ func BenchmarkWrap(b *testing.B) {
 		{"s3", opening("s3") + apply, 1, scriptRepo("s3", twoFiles), tools.ReleasedMirror},
 		{"kubernetes", opening("kubernetes") + apply, 1, scriptRepo("kubernetes", twoFiles), tools.ReleasedMirror},
 		{"saved-plan", opening("s3") + "echo content = $TF_VAR_stamp >prod.tfvars" + planAndApply, 2, scriptRepo("s3", twoFiles), tools.ReleasedMirror},
-		{"aws", opening("s3") + apply, 1, scriptRepo("s3", awsParameters), tools.ReleasedAWS},
+		{"aws", opening("s3") + apply, 1, scriptRepo("s3", awsParameters), func(tb testing.TB) string { return tools.Released(tb, "aws") }},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			s := newSite(b, tools.AnyRuntime(b), c.repo)

@@ -20,7 +20,7 @@ func Mirror(tb testing.TB) string {
 // Pods and benchmarks need that.
 func ReleasedMirror(tb testing.TB) string {
 	tb.Helper()
-	return releasedMirror(tb, "mirror")
+	return Released(tb, "mirror")
 }
 
 // Providers returns the absolute path of a mirror of the real providers that "make matrix" has
@@ -60,25 +60,9 @@ func Services(tb testing.TB) string {
 	return lightMirror(tb, "services")
 }
 
-// ReleasedAWS is [AWS] with the packages as they are released, for benchmarks.
-func ReleasedAWS(tb testing.TB) string {
-	tb.Helper()
-	return releasedMirror(tb, "aws")
-}
-
-// ReleasedProviders is [Providers] with the packages as they are released, for pods.
-func ReleasedProviders(tb testing.TB) string {
-	tb.Helper()
-	return releasedMirror(tb, "providers")
-}
-
-// ReleasedClouds is [Clouds] with the packages as they are released, for a pod.
-func ReleasedClouds(tb testing.TB) string {
-	tb.Helper()
-	return releasedMirror(tb, "clouds")
-}
-
-func releasedMirror(tb testing.TB, name string) string {
+// Released returns the mirror "aws", "clouds" or "providers" with the packages as they are released, for pods and
+// benchmarks.
+func Released(tb testing.TB, name string) string {
 	tb.Helper()
 	mirror, err := filepath.EvalSymlinks(built(tb, name))
 	if err != nil {
@@ -92,7 +76,7 @@ func releasedMirror(tb testing.TB, name string) string {
 // the command's work.
 func lightMirror(tb testing.TB, name string) string {
 	tb.Helper()
-	released := releasedMirror(tb, name)
+	released := Released(tb, name)
 	return once(tb, released, func() (string, error) { return writeStarters(released) })
 }
 
