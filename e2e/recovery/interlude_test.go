@@ -193,7 +193,7 @@ func judgeRetry(t *testing.T, s *site, point, interlude, question string) {
 	}
 	flags = append(flags, "--keep-asking", "--checkpoint")
 	if file, isCreate := strings.CutPrefix(point, "after-create-"); isCreate && interlude != "by hand" {
-		s.answerAboutFile(t, filepath.Join(s.Files, file), interlude == "revert", flags)
+		log += s.answerAboutFile(t, filepath.Join(s.Files, file), interlude == "revert", flags)
 	}
 	o := s.Run(t, "apply", s.nextJob(t, flags...)...)
 	ours := s.ending(t, log+o.Stdout, s.kube.State(t), interlude == "revert")
@@ -223,13 +223,17 @@ func judgeRetry(t *testing.T, s *site, point, interlude, question string) {
 var namesLoss = regexp.MustCompile(`give --replace|outside the state`)
 
 // answerAboutFile does what a person has to after a kill in a create of the test provider, which gives no receipts.
-func (s *site) answerAboutFile(t *testing.T, path string, isReverted bool, flags []string) {
+// It returns the output of the runs that have asked.
+func (s *site) answerAboutFile(t *testing.T, path string, isReverted bool, flags []string) (log string) {
 	asked := s.Must(t, result.ExitPerson, "apply", s.nextJob(t, flags...)...)
+	log = asked.Stdout
 	harness.RecoverAsTold(t, asked.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--import", "probe_file.a="+path)
 	if isReverted {
 		asked = s.Must(t, result.ExitPerson, "apply", flags...)
+		log += asked.Stdout
 		harness.CheckText(t, asked.Result.Error.Tail, []string{"until the root has its value"})
 		must(t, os.Remove(path))
 		harness.RecoverAsTold(t, asked.Stderr, "--kubeconfig", s.kube.Kubeconfig, "--dismiss", "probe_file.a")
 	}
+	return log
 }
