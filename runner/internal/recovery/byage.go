@@ -25,7 +25,6 @@ func (a *attempt) lacksMetadata(imported object.Change) bool {
 }
 
 // readMetadata reads the creation time and the field managers for each offer of which [attempt.lacksMetadata] is true.
-// That takes at most one plan.
 func (r *Recovery) readMetadata(ctx context.Context, finder *search.Search, offers []*attempt, p importPlan) error {
 	var imports []*object.Change
 	offers = slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return !a.lacksMetadata(p.changes[a.address]) })
