@@ -68,3 +68,21 @@ func TestDoctorOfAnUntrustedCluster(t *testing.T) {
 	}
 	program{}.run(t, "state", "ls", "-n", "n", "--server", server.URL).want(t, 1, "the server's certificate is not the cluster's")
 }
+
+// A server that has just restarted refuses everybody until it has loaded the roles.
+func TestRefusalAfterAnOutageIsRepeated(t *testing.T) {
+	t.Parallel()
+	var asked atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		switch asked.Add(1) {
+		case 1:
+			panic(http.ErrAbortHandler)
+		case 2:
+			w.WriteHeader(http.StatusForbidden)
+		default:
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	}))
+	defer server.Close()
+	program{}.run(t, "lock", "show", "tm/worker-0", "-n", "n", "--server", server.URL).want(t, 1, "(the cluster does not answer: ")
+}

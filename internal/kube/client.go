@@ -24,6 +24,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/client-go/rest"
 
+	"github.com/captf/captf-runner/internal/kube/restart"
 	"github.com/captf/captf-runner/internal/kube/viaproxy"
 )
 
@@ -62,6 +63,7 @@ func newClient(rc *rest.Config, cfg Config) (*Client, error) {
 	rc.WarningHandler = rest.NoWarnings{}
 	rc.QPS = -1 // no rate limit: a run makes only a few requests
 	rc.Wrap(viaproxy.Explain(rc.Proxy))
+	rc.Wrap(restart.Outlast)
 
 	restClient, err := rest.UnversionedRESTClientFor(rc)
 	if err != nil {

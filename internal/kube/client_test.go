@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -188,5 +189,23 @@ func TestNamespace(t *testing.T) {
 		if want := "/apis/coordination.k8s.io/v1/namespaces/" + test.want + "/leases/l"; path != want {
 			t.Errorf("configured %q, asked for %q: %s", test.configured, test.asked, path)
 		}
+	}
+}
+
+func TestRefusalOfARestartedServerIsOutlasted(t *testing.T) {
+	t.Parallel()
+	var tries atomic.Int32
+	client := serve(t, func(w http.ResponseWriter, _ *http.Request) {
+		switch tries.Add(1) {
+		case 1:
+			panic(http.ErrAbortHandler)
+		case 2:
+			w.WriteHeader(http.StatusForbidden)
+		default:
+			_, _ = io.WriteString(w, `{"metadata":{"name":"s"}}`)
+		}
+	})
+	if _, err := client.Secrets("ns").Get(t.Context(), "s", metav1.GetOptions{}); err != nil {
+		t.Errorf("after %d tries: %v", tries.Load(), err)
 	}
 }
