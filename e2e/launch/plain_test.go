@@ -180,6 +180,7 @@ func TestPlainJobHasTheChecksOfALaunch(t *testing.T) {
 		sh.plainJob(0, "apply")
 		loseState()
 		sh.wantCalls("create page")
+		awaitNextSecond()
 		sh.consent("captf state forget prod")
 		wantLog(sh.plainJob(0, "plan"), "was forgotten")
 
