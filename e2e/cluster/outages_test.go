@@ -54,8 +54,7 @@ func outages() []fault {
 			hit: func(t *testing.T, s *subject, _ *batchv1.Job) {
 				s.awaitSecond(t)
 				node(t, "stop", "kube-apiserver")
-				defer s.awaitAPI(t)
-				defer node(t, "start", "kube-apiserver")
+				defer s.startAPI(t)
 				poll(t, "the second file", func(context.Context) (bool, error) { return s.made("second"), nil })
 				time.Sleep(5 * time.Second) // the outage goes on after the apply
 			},
@@ -141,12 +140,16 @@ func (s *subject) outliveRunner(t *testing.T, job *batchv1.Job) {
 	t.Helper()
 	s.awaitSecond(t)
 	node(t, "stop", "kube-apiserver")
-	defer s.awaitAPI(t)
-	defer node(t, "start", "kube-apiserver")
+	defer s.startAPI(t)
 	poll(t, "the end of the runner", func(context.Context) (bool, error) { return runnerProcess(t, job) == "", nil })
 }
 
-func (s *subject) awaitAPI(t *testing.T) {
+// startAPI ends an outage of the API server. It also restarts the scheduler, whose watches resume only after a backoff.
+// Until then it would not see the volume of the next pod, and may put that pod aside for five minutes.
+func (s *subject) startAPI(t *testing.T) {
+	node(t, "stop", "kube-scheduler")
+	defer node(t, "start", "kube-scheduler")
+	node(t, "start", "kube-apiserver")
 	poll(t, "the API server", func(ctx context.Context) (bool, error) {
 		return s.client.Discovery().RESTClient().Get().AbsPath("/readyz").Do(ctx).Error() == nil, nil
 	})
