@@ -88,7 +88,7 @@ func wantConsistent(t *testing.T, f *harness.Fixture, o harness.Outcome, delay t
 	case o.Code == result.ExitRetry && o.Result.Error.Kind != result.KindInterrupted, o.Code != result.ExitRetry && o.Code != 0:
 		t.Errorf("signal after %s: exit %d, error = %+v; want interrupted, or success\n%s", delay, o.Code, o.Result.Error, o)
 	}
-	if strings.Contains(o.Stdout, "Two interrupts received") || o.Result != nil && o.Result.Unsaved != nil {
+	if strings.Contains(o.Stdout, "Two interrupts received") || o.Result != nil && o.Result.Unsaved != nil && !isHaltedAtStart(o.Result) {
 		t.Errorf("signal after %s: the runtime was pressed, with %s of time left\n%s", delay, time.Minute, o)
 	}
 	if id := f.Backend.Holder(t); id != "" {
@@ -101,4 +101,10 @@ func wantConsistent(t *testing.T, f *harness.Fixture, o harness.Outcome, delay t
 	if known := harness.ParseState(t, f.Backend.State(t)).Addresses(); len(made) != len(known) {
 		t.Errorf("signal after %s: there are %v, and the state has %v\n%s", delay, made, known, o)
 	}
+}
+
+// isHaltedAtStart reports whether the runtime has ended in order, but halted one create just after it announced its
+// start. It then prints no end for that create, so the runner has to name it as one that may be unsaved.
+func isHaltedAtStart(r *result.Result) bool {
+	return r.Unsaved.Count == 1 && r.Error != nil && strings.Contains(r.Error.Tail, "execution halted")
 }
