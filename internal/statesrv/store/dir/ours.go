@@ -12,12 +12,13 @@ import (
 // for states. It accepts a directory that is empty or has a usersFile. It also accepts one that has a state, because a
 // copy of a store may lack the files whose names start with a dot.
 func ours(root *os.Root) error {
-	if _, err := root.Lstat(usersFile); err == nil {
-		return nil
-	}
 	entries, err := fs.ReadDir(root.FS(), ".")
 	if err != nil {
 		return err
+	}
+	// Look only after the listing: another server may have opened the directory meanwhile, and begun its first state.
+	if _, err := root.Lstat(usersFile); err == nil {
+		return nil
 	}
 	other := ""
 	for _, e := range entries {
