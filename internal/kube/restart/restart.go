@@ -5,16 +5,19 @@ package restart
 import (
 	"net/http"
 	"sync/atomic"
+	"time"
 )
 
-// Outlast is a wrapper for rest.Config.Wrap. From a failed connection until the next request that succeeds, it makes
-// client-go repeat a refused request, which is safe because it was not carried out. client-go does so ten times, and
-// then returns the server's own error.
+// startSeconds is how long after a failed connection the server may still be starting.
+const startSeconds = 20
+
+// Outlast is a wrapper for rest.Config.Wrap. After a failed connection, it makes client-go repeat a refused request,
+// which is safe because it was not carried out. That ends with the first request that succeeds, or after startSeconds.
 func Outlast(next http.RoundTripper) http.RoundTripper { return &transport{next: next} }
 
 type transport struct {
-	next    http.RoundTripper
-	wasDown atomic.Bool
+	next     http.RoundTripper
+	failedAt atomic.Int64 // in Unix seconds
 }
 
 // WrappedRoundTripper lets client-go cancel a request.
@@ -25,10 +28,10 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	switch {
 	case req.Context().Err() != nil: // the caller has given up, which says nothing about the server
 	case err != nil:
-		t.wasDown.Store(true)
+		t.failedAt.Store(time.Now().Unix())
 	case resp.StatusCode < http.StatusBadRequest:
-		t.wasDown.Store(false)
-	case resp.StatusCode == http.StatusForbidden && t.wasDown.Load():
+		t.failedAt.Store(0)
+	case resp.StatusCode == http.StatusForbidden && time.Now().Unix() < t.failedAt.Load()+startSeconds:
 		resp.StatusCode = http.StatusTooManyRequests
 		resp.Header.Set("Retry-After", "2")
 	}

@@ -77,6 +77,17 @@ func TestRefusalIsRepeatedOnlyAfterAnOutage(t *testing.T) {
 	}
 }
 
+func TestLastingRefusalIsRepeatedOnlyOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		post := poster(t, script{down, refused})
+		_, _ = post(), post() // the second takes the whole time of a start
+		began := time.Now()
+		if err := post(); !apierrors.IsForbidden(err) || time.Since(began) > 0 {
+			t.Errorf("got %v after %v, want a refusal at once", err, time.Since(began))
+		}
+	})
+}
+
 // poster returns a function that sends a write to the server, through client-go and the wrapper.
 func poster(t *testing.T, server script) func() error {
 	scheme := runtime.NewScheme()

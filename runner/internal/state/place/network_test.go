@@ -15,12 +15,12 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// lateServer gives no answer to the first request, and refuses the others. It sends garbage, because the client itself
+// lateServer gives no answer to the first request, and fails the others. It sends garbage, because the client itself
 // would try again after a mere hang-up.
 func lateServer(t *testing.T, requests *atomic.Int32) *fakeapi.Server {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if requests.Add(1) > 1 {
-			w.WriteHeader(http.StatusForbidden)
+			w.WriteHeader(http.StatusInternalServerError)
 			return
 		}
 		connection, _, _ := http.NewResponseController(w).Hijack()
