@@ -23,6 +23,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -232,6 +233,19 @@ func (t *terminal) stopPod(job string, finalizers ...string) {
 	t.ok(pods.Delete(t.Context(), template.Name, metav1.DeleteOptions{}))
 }
 
+// endLeaseGrace dates the leases back by the time for which they count without a Job.
+func (t *terminal) endLeaseGrace() {
+	t.Helper()
+	leases := t.client.CoordinationV1().Leases(t.namespace)
+	list, err := leases.List(t.Context(), metav1.ListOptions{})
+	t.ok(err)
+	for _, l := range list.Items {
+		metav1.SetMetaDataAnnotation(&l.ObjectMeta, lease.AnnotationAcquiredAt, time.Now().Add(-lease.Grace).UTC().Format(time.RFC3339Nano))
+		_, err := leases.Update(t.Context(), &l, metav1.UpdateOptions{})
+		t.ok(err)
+	}
+}
+
 // e2e/cluster has the real Job controller, which takes its finalizer off the pod of a suspended Job.
 func TestCancelEndsAJobThatWouldNotCountTheEndOfItsPod(t *testing.T) {
 	begin := func(t *testing.T, finalizers ...string) (*terminal, string) {
@@ -249,6 +263,7 @@ func TestCancelEndsAJobThatWouldNotCountTheEndOfItsPod(t *testing.T) {
 		term.must(0, "cancel", job)
 		term.wantJobs(0)
 
+		term.endLeaseGrace() // so that only the pod holds up the next launch
 		term.clear()
 		ended := term.begin(term.args("apply", "--detach")...)
 		term.awaitText(job)
