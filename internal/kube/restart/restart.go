@@ -3,16 +3,19 @@
 package restart
 
 import (
+	"context"
+	"errors"
 	"net/http"
 	"sync/atomic"
 	"time"
 )
 
-// startSeconds is how long after a failed connection the server may still be starting.
+// startSeconds is how long after a request without an answer the server may still be starting.
 const startSeconds = 20
 
-// Outlast is a wrapper for rest.Config.Wrap. After a failed connection, it makes client-go repeat a refused request,
-// which is safe because it was not carried out. That ends with the first request that succeeds, or after startSeconds.
+// Outlast is a wrapper for rest.Config.Wrap. After a request without an answer, it turns a 403 into a 429 with
+// Retry-After, which client-go repeats. That is safe, because a refused request was not carried out. It ends with the
+// first answer that shows a granted right, or after startSeconds.
 func Outlast(next http.RoundTripper) http.RoundTripper { return &transport{next: next} }
 
 type transport struct {
@@ -26,10 +29,10 @@ func (t *transport) WrappedRoundTripper() http.RoundTripper { return t.next }
 func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := t.next.RoundTrip(req)
 	switch {
-	case req.Context().Err() != nil: // the caller has given up, which says nothing about the server
+	case errors.Is(req.Context().Err(), context.Canceled): // unlike a missed deadline, this says nothing about the server
 	case err != nil:
 		t.failedAt.Store(time.Now().Unix())
-	case resp.StatusCode < http.StatusBadRequest:
+	case resp.StatusCode < http.StatusBadRequest, resp.StatusCode == http.StatusNotFound:
 		t.failedAt.Store(0)
 	case resp.StatusCode == http.StatusForbidden && time.Now().Unix() < t.failedAt.Load()+startSeconds:
 		resp.StatusCode = http.StatusTooManyRequests

@@ -24,10 +24,14 @@ import (
 
 const (
 	down    = 0 // the connection is refused
-	hangs   = 1 // until the caller gives up
+	hangs   = 1 // until the request's deadline, as when packets are dropped
+	stopped = 2 // the caller cancels the request before an answer
 	ok      = http.StatusOK
 	refused = http.StatusForbidden
 )
+
+// cancelKey finds the function that cancels a request, in that request's context.
+type cancelKey struct{}
 
 // script is a server that gives these answers in turn, and repeats the last.
 type script []int
@@ -40,6 +44,9 @@ func (s *script) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch code {
 	case down:
 		return nil, syscall.ECONNREFUSED
+	case stopped:
+		r.Context().Value(cancelKey{}).(context.CancelFunc)()
+		return nil, context.Canceled
 	case hangs:
 		<-r.Context().Done()
 		return nil, r.Context().Err()
@@ -59,7 +66,9 @@ func TestRefusalIsRepeatedOnlyAfterAnOutage(t *testing.T) {
 		"a missing right after an outage":   {script{down}, script{refused}, true, 20 * time.Second},
 		"a missing right":                   {nil, script{refused, ok}, true, 0},
 		"a missing right once it is back":   {script{down, ok}, script{refused, ok}, true, 0},
-		"a missing right after a cancelled": {script{hangs}, script{refused, ok}, true, 0},
+		"a missing right after a cancelled": {script{stopped}, script{refused, ok}, true, 0},
+		"one that did not answer in time":   {script{hangs}, script{refused, ok}, false, 2 * time.Second},
+		"a full quota once it is back":      {script{down, http.StatusNotFound}, script{refused, ok}, true, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -77,7 +86,7 @@ func TestRefusalIsRepeatedOnlyAfterAnOutage(t *testing.T) {
 	}
 }
 
-func TestLastingRefusalIsRepeatedOnlyOnce(t *testing.T) {
+func TestLastingRefusalDelaysOnlyOneRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		post := poster(t, script{down, refused})
 		_, _ = post(), post() // the second takes the whole time of a start
@@ -101,6 +110,6 @@ func poster(t *testing.T, server script) func() error {
 	return func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		return client.Post().Body([]byte("{}")).Do(ctx).Error()
+		return client.Post().Body([]byte("{}")).Do(context.WithValue(ctx, cancelKey{}, cancel)).Error()
 	}
 }
