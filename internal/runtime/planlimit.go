@@ -16,8 +16,7 @@ import (
 // errTooLarge is why a step is asked to end when its plan exceeds [Runtime.MaxPlanned].
 var errTooLarge = errors.New("the plan has more changes than allowed")
 
-// signalPause is how long planLimit stops reading after it has asked the runtime to end. The full pipe holds the
-// runtime up until the signal has arrived.
+// signalPause is the shortest time that planLimit stops reading after it has asked the runtime to end.
 const signalPause = 200 * time.Millisecond
 
 // planLimit passes on the output of a step, and stops a step that announces too many changes.
@@ -82,7 +81,19 @@ func (l *planLimit) see(data []byte) {
 		l.done = true
 		if !l.isCareful || mayStartAgain(l.cmd) {
 			l.exceeded()
-			time.Sleep(signalPause)
+			l.holdUp()
+		}
+	}
+}
+
+// holdUp lets the pipe fill, so that the runtime cannot finish announcing before it has acted on the signal. A runtime
+// that acts on it only as its apply begins can miss it, and make every change. On a loaded machine one pause may be too
+// short, so this goes on until the runtime has nothing left to do.
+func (l *planLimit) holdUp() {
+	for range noticeTime / signalPause {
+		time.Sleep(signalPause)
+		if !proc.IsBusy(l.cmd.Process.Pid) {
+			return
 		}
 	}
 }
