@@ -7,21 +7,17 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/kube/upsert"
 	"github.com/captf/captf-runner/internal/stored/rootslot"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state/backup"
 )
 
 // Secrets is the part of client-go's SecretInterface that this package uses.
 type Secrets interface {
-	Get(ctx context.Context, name string, opts metav1.GetOptions) (*corev1.Secret, error)
-	List(ctx context.Context, opts metav1.ListOptions) (*corev1.SecretList, error)
-	Create(ctx context.Context, secret *corev1.Secret, opts metav1.CreateOptions) (*corev1.Secret, error)
+	backup.Secrets
 	Update(ctx context.Context, secret *corev1.Secret, opts metav1.UpdateOptions) (*corev1.Secret, error)
-	Patch(ctx context.Context, name string, pt types.PatchType, data []byte, opts metav1.PatchOptions, subresources ...string) (*corev1.Secret, error)
-	Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error
 }
 
 // Store has the roots of one object.
