@@ -13,9 +13,13 @@ import (
 // a descendant that has left the group can still hold the pipes.
 const drainTimeout = 2 * time.Second
 
-// readSize is the size of one read from a child's output. It is also what a pipe holds after [narrow], so a shorter
-// read shows that the pipe is empty.
+// readSize is the size of one read from a child's output. It is also what the pipe of a [planLimit] holds, so a
+// shorter read shows that the pipe is empty.
 const readSize = 64 << 10
+
+// keptOutput is how many bytes a child can print after the runner was killed before it blocks. It
+// is the largest pipe that an unprivileged process may ask for.
+const keptOutput = 1 << 20
 
 // pipes carries the output of a child. It replaces the pipes of os/exec, whose Wait does not return
 // while a descendant holds them open. If the runner is killed, each pipe still has a reader (see
@@ -37,7 +41,8 @@ func newPipes(cmd *exec.Cmd, sinks ...io.Writer) (*pipes, error) {
 		p.readers, p.writers = append(p.readers, r), append(p.writers, unbreakable(w))
 	}
 	if limit, ok := sinks[0].(*planLimit); ok {
-		limit.widen, limit.cmd = narrow(p.readers[0]), cmd
+		limit.pipe, limit.cmd = p.readers[0], cmd
+		resize(limit.pipe, readSize)
 	}
 	cmd.Stdout, cmd.Stderr = p.writers[0], p.writers[1]
 	return p, nil

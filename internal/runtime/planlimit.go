@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/captf/captf-runner/internal/proc"
@@ -29,7 +30,7 @@ type planLimit struct {
 	left     int
 	done     bool
 	exceeded func()
-	widen    func() // enlarges the pipe, which is small at first so that the runtime cannot get far ahead
+	pipe     *os.File // small at first, so that the runtime cannot get far ahead
 
 	text      textReader // nil with -json
 	cmd       *exec.Cmd  // the step
@@ -49,7 +50,7 @@ var (
 func (l *planLimit) Write(data []byte) (int, error) {
 	if !l.done {
 		if l.see(data); l.done {
-			l.widen()
+			resize(l.pipe, keptOutput)
 		}
 	}
 	return l.to.Write(data)
@@ -88,11 +89,13 @@ func (l *planLimit) see(data []byte) {
 
 // holdUp lets the pipe fill, so that the runtime cannot finish announcing before it has acted on the signal. A runtime
 // that acts on it only as its apply begins can miss it, and make every change. On a loaded machine one pause may be too
-// short, so this goes on until the runtime has nothing left to do.
+// short, so this goes on while the runtime is busy. It ends once the plan has ended, since the journal must see each
+// change begin.
 func (l *planLimit) holdUp() {
 	for range noticeTime / signalPause {
 		time.Sleep(signalPause)
-		if !proc.IsBusy(l.cmd.Process.Pid) {
+		unread := string(peek(l.pipe))
+		if !proc.IsBusy(l.cmd.Process.Pid) || strings.Contains(unread, "Plan:") || strings.Contains(unread, applyStart) {
 			return
 		}
 	}

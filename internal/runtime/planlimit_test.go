@@ -26,7 +26,7 @@ func TestPlanLimitActsOnlyWhileThePlanIsAnnounced(t *testing.T) {
 		"a saved plan is under way": {reads: []string{planned("create", 3) + `{"type":"apply_start"}`}},
 	} {
 		stopped := false
-		l := &planLimit{to: io.Discard, left: 2, widen: func() {}, exceeded: func() { stopped = true }, cmd: &exec.Cmd{Process: &os.Process{}}}
+		l := &planLimit{to: io.Discard, left: 2, exceeded: func() { stopped = true }, cmd: &exec.Cmd{Process: &os.Process{}}}
 		for _, data := range tt.reads {
 			_, _ = l.Write([]byte(data))
 		}

@@ -5,6 +5,7 @@ package runtime
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"unsafe"
 
@@ -44,10 +45,6 @@ func hasChildren() bool {
 	return !errors.Is(err, unix.ECHILD)
 }
 
-// keptOutput is how many bytes a child can print after the runner was killed before it blocks. It
-// is the largest pipe that an unprivileged process may ask for.
-const keptOutput = 1 << 20
-
 // unbreakable replaces the writing end of a pipe with one that is also open for reading. The pipe then still has a
 // reader if the runner dies, so the child gets no SIGPIPE. If the system does not support that, it returns w.
 func unbreakable(w *os.File) *os.File {
@@ -60,15 +57,26 @@ func unbreakable(w *os.File) *os.File {
 	return os.NewFile(uintptr(fd), "|1")
 }
 
-// narrow makes a pipe hold no more than one read takes, until widen is called.
-func narrow(pipe *os.File) (widen func()) {
-	resize := func(size int) {
-		if raw, err := pipe.SyscallConn(); err == nil {
-			_ = raw.Control(func(fd uintptr) { _, _ = unix.FcntlInt(fd, unix.F_SETPIPE_SZ, size) })
-		}
+// resize sets how many bytes a pipe holds.
+func resize(pipe *os.File, size int) {
+	control(pipe, func(fd uintptr) { _, _ = unix.FcntlInt(fd, unix.F_SETPIPE_SZ, size) })
+}
+
+// peek returns what a pipe holds, and leaves it there.
+func peek(pipe *os.File) []byte {
+	r, w, _ := os.Pipe()
+	defer r.Close()
+	control(pipe, func(fd uintptr) { _, _ = unix.Tee(int(fd), int(w.Fd()), readSize, unix.SPLICE_F_NONBLOCK) })
+	w.Close()
+	data, _ := io.ReadAll(r)
+	return data
+}
+
+// control avoids Fd, after which Close may not end a read.
+func control(file *os.File, f func(fd uintptr)) {
+	if raw, err := file.SyscallConn(); err == nil {
+		_ = raw.Control(f)
 	}
-	resize(readSize)
-	return func() { resize(keptOutput) }
 }
 
 // kill kills the process, unless its PID belongs to another one by now.

@@ -15,9 +15,8 @@ func adopts() bool              { return false }
 func hasEndedChild() bool       { return false }
 func hasChildren() bool         { return false }
 func (Holder) kill(string) bool { return false }
+func resize(*os.File, int)      {}
+func peek(*os.File) []byte      { return nil }
 
 // unbreakable returns w as it is. On these systems the lifeline's shell keeps reading the pipe if the runner dies.
 func unbreakable(w *os.File) *os.File { return w }
-
-// narrow leaves a pipe as it is, since it was never made wider.
-func narrow(*os.File) (widen func()) { return func() {} }
