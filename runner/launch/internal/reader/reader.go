@@ -16,8 +16,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/state/backup"
 )
 
 // ErrUnproven means that the watch may be too far behind for what the pass is about to do, so that the pass has to be
@@ -65,10 +65,7 @@ type Jobs interface {
 }
 
 // Secrets is the part of client-go's SecretInterface that this package uses.
-type Secrets interface {
-	backup.Secrets
-	Update(ctx context.Context, secret *corev1.Secret, opts metav1.UpdateOptions) (*corev1.Secret, error)
-}
+type Secrets = rootstore.Secrets
 
 // Pods is the part of client-go's PodInterface that this package uses.
 type Pods interface {
