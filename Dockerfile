@@ -1,7 +1,7 @@
 # Only the runner: the image for a Job's init container, and the base of the images in images/.
 #
 #   docker build -t localhost/captf-runner:dev .
-ARG GO_IMAGE=docker.io/library/golang:1.26
+ARG GO_IMAGE=docker.io/library/golang:1.27
 FROM --platform=${BUILDPLATFORM:-linux} ${GO_IMAGE} AS build
 WORKDIR /src
 COPY . .

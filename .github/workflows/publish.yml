@@ -18,7 +18,7 @@ jobs:
       - uses: actions/checkout@v6
         with: {persist-credentials: false, fetch-depth: 0}
       - uses: actions/setup-go@v6
-        with: {go-version: "1.26", check-latest: true, cache: false} # a release takes nothing from earlier runs
+        with: {go-version: "1.27", check-latest: true, cache: false} # a release takes nothing from earlier runs
       - uses: mamba-org/setup-micromamba@v3 # for the GoReleaser that the tests use
         with: {init-shell: none}
       - uses: docker/setup-qemu-action@v4 # for apt-get in the arm64 images

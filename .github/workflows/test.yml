@@ -21,7 +21,7 @@ jobs:
       - uses: actions/checkout@v6
         with: {persist-credentials: false, fetch-depth: 0} # some checks build released commits
       - uses: actions/setup-go@v6
-        with: {go-version: "1.26", check-latest: true}
+        with: {go-version: "1.27", check-latest: true}
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
       - uses: actions/cache@v5
@@ -40,7 +40,7 @@ jobs:
   # namespaces and cgroups there, and --init reaps the processes that the tests kill.
   e2e:
     runs-on: ubuntu-24.04
-    container: {image: "golang:1.26-bookworm", options: --privileged --cgroupns=host --init}
+    container: {image: "golang:1.27-bookworm", options: --privileged --cgroupns=host --init}
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6

@@ -22,7 +22,7 @@ jobs:
       matrix:
         part: ${{ fromJSON(needs.parts.outputs.list) }}
     runs-on: ubuntu-24.04
-    container: {image: "golang:1.26-bookworm", options: --privileged --cgroupns=host --init} # as for e2e in test.yml
+    container: {image: "golang:1.27-bookworm", options: --privileged --cgroupns=host --init} # as for e2e in test.yml
     timeout-minutes: 240 # longer than the timeouts of go test, which show where a test hangs
     steps:
       - uses: actions/checkout@v6
@@ -45,7 +45,7 @@ jobs:
 
   newest:
     runs-on: ubuntu-24.04
-    container: {image: "golang:1.26-bookworm", options: --privileged --init} # e2e/wrap needs root
+    container: {image: "golang:1.27-bookworm", options: --privileged --init} # e2e/wrap needs root
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v6
@@ -71,5 +71,5 @@ jobs:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6
-        with: {go-version: "1.26", check-latest: true}
+        with: {go-version: "1.27", check-latest: true}
       - run: make vulncheck

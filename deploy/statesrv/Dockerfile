@@ -1,7 +1,7 @@
 # The image for deploy/statesrv/kubernetes.yaml. To build it in the root of the repository:
 #
 #   docker build -f deploy/statesrv/Dockerfile -t localhost/statesrv:dev .
-ARG GO_IMAGE=docker.io/library/golang:1.26
+ARG GO_IMAGE=docker.io/library/golang:1.27
 FROM --platform=${BUILDPLATFORM:-linux} ${GO_IMAGE} AS build
 WORKDIR /src
 COPY . .

@@ -1,7 +1,7 @@
 # The reference controller. From the root of the repository:
 #
 #   docker build -f examples/controller/Dockerfile -t localhost/captf-example-controller:dev .
-ARG GO_IMAGE=docker.io/library/golang:1.26
+ARG GO_IMAGE=docker.io/library/golang:1.27
 FROM --platform=${BUILDPLATFORM:-linux} ${GO_IMAGE} AS build
 WORKDIR /src
 COPY . .

@@ -2,7 +2,7 @@
 # because CI services start their own shell in a job's image. From the root of the repository:
 #
 #   docker build -f images/captf/Dockerfile -t localhost/captf:dev .
-ARG GO_IMAGE=docker.io/library/golang:1.26
+ARG GO_IMAGE=docker.io/library/golang:1.27
 ARG DISTRIBUTION=docker.io/library/debian:13-slim
 FROM --platform=${BUILDPLATFORM:-linux} ${GO_IMAGE} AS build
 WORKDIR /src

@@ -77,7 +77,7 @@ postgresql() {
 }
 
 azurite() { # VERSION; its makers publish it only on npm
-	install nodejs=22.22.3
+	install nodejs=26.10.0
 	local dir=$prefix/azurite-$1
 	if [ ! -e "$dir/.complete" ]; then
 		say "installing azurite=$1"
@@ -113,7 +113,7 @@ for group in "$@"; do
 	backends | consul | azurite-blob | node)
 		moto
 		postgresql
-		azurite 3.35.0
+		azurite 3.38.0
 		install consul=1.7.3
 		ln -sf "$prefix/bin/consul" "$tools/bin/"
 		;;

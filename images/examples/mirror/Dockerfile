@@ -2,7 +2,7 @@
 #
 #   docker build -f images/examples/mirror/Dockerfile -t localhost/captf-example-mirror:dev .
 ARG BASE=localhost/captf-opentofu:dev
-ARG GO_IMAGE=docker.io/library/golang:1.26
+ARG GO_IMAGE=docker.io/library/golang:1.27
 # This provider is in no registry. For those that are, `tofu providers mirror -platform=linux_amd64 DIR` writes the mirror.
 FROM --platform=${BUILDPLATFORM:-linux} ${GO_IMAGE} AS build
 WORKDIR /src

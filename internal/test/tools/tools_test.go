@@ -72,7 +72,7 @@ func TestRootSkipsOtherModules(t *testing.T) {
 		t.Fatal(err)
 	}
 	for dir, name := range map[string]string{outer: module, inner: module + "/scripts/tools/probe"} {
-		if err := os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module "+name+"\n\ngo 1.26.0\n"), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module "+name+"\n\ngo 1.27.0\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
