@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/test/fakeapi"
 	"github.com/captf/captf-runner/runner/naming"
@@ -36,7 +34,7 @@ func TestOnlyCAPTFsWholeDestroyDeletesApprovals(t *testing.T) {
 			names := []string{approval.SecretName("s"), approval.PlanSecretName("s")}
 			for _, name := range names {
 				data := map[string][]byte{approval.DataKey: approval.Encode(approval.Ledger{Used: []string{"0123"}})}
-				r.Put("secrets", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: name}, Data: data})
+				r.Put("secrets", fakeapi.Object{Name: name, Data: data})
 			}
 
 			var log strings.Builder

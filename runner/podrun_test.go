@@ -64,7 +64,7 @@ func (r *podRun) token(binding string) {
 // pod stores a pod whose container has ended, which must count for nothing.
 func (r *podRun) pod(name string, phase lock.PodPhase, spec string) {
 	status := fmt.Appendf(nil, `{"phase": %q, "containerStatuses": [{"name": "runner", "state": {"terminated": {"exitCode": 137}}}]}`, phase)
-	r.Put("pods", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: name, UID: "uid"}, Spec: []byte(spec), Status: status})
+	r.Put("pods", fakeapi.Object{Name: name, UID: "uid", Spec: []byte(spec), Status: status})
 }
 
 func (r *podRun) lease(key, holder string, annotations map[string]string) {

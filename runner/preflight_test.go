@@ -21,7 +21,7 @@ import (
 )
 
 func launchedRoot(name string) fakeapi.Object {
-	return fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{rootslot.Annotation: `{"byHand":true}`}}}
+	return fakeapi.Object{Name: name, Annotations: map[string]string{rootslot.Annotation: `{"byHand":true}`}}
 }
 
 func (r stackRun) stateKey() string { return "secrets/" + naming.StateSecret(r.suffix, 0) }

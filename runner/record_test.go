@@ -75,7 +75,7 @@ func TestRunIsRecordedAtItsStartAndItsEnd(t *testing.T) {
 
 func TestRunThatNeverStartsIsRecordedUnlessItIsRefused(t *testing.T) {
 	r := newRecordedRun(t)
-	r.Put("secrets", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: "captf-require-approval-" + r.suffix}})
+	r.Put("secrets", fakeapi.Object{Name: "captf-require-approval-" + r.suffix})
 	r.ends(result.ExitUsage, "requires an approval")
 	r.options.Root += "/missing"
 	r.ends(result.ExitUsage, "missing")
@@ -92,7 +92,7 @@ func TestRunRecordsThatEarlierOnesHaveDied(t *testing.T) {
 	for pod, phase := range map[string]lock.PodPhase{"gone": "", "failed": lock.PodFailed, "living": lock.PodRunning} {
 		earlier = append(earlier, history.Run{UID: pod, Op: naming.Apply, Outcome: history.Running, Plain: &history.Plain{Pod: pod, PodUID: pod}})
 		if phase != "" {
-			r.Put("pods", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: pod, UID: types.UID(pod)}, Status: []byte(`{"phase": "` + phase + `"}`)})
+			r.Put("pods", fakeapi.Object{Name: pod, UID: types.UID(pod), Status: []byte(`{"phase": "` + phase + `"}`)})
 		}
 	}
 	r.record(earlier...)

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/test/fakeapi"
 	"github.com/captf/captf-runner/runner/internal/backend"
@@ -123,7 +122,7 @@ func TestStackIsCheckedAgainAfterAWait(t *testing.T) {
 	r.pod("old", lock.PodRunning, oneRunner)
 	r.At(2, "GET pods/old", func() {
 		r.pod("old", lock.PodSucceeded, oneRunner)
-		r.Put("secrets", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: "captf-require-approval-s"}})
+		r.Put("secrets", fakeapi.Object{Name: "captf-require-approval-s"})
 	})
 	r.ends(result.ExitUsage, "requires an approval")
 	r.wantRecord("", "")

@@ -10,7 +10,7 @@ import (
 func TestAdviceOnABareLockFitsItsHolder(t *testing.T) {
 	const handDown = "CAPTF_FORCE_UNLOCK=id"
 	const release = "as on a laptop: captf lock release --suffix s -n infra --foreign --id id"
-	b := bareState{&cluster{namespace: "infra", programs: programs{captf: "captf"}}, "s"}
+	b := bareState{&cluster{namespace: "infra", captf: "captf"}, "s"}
 	for _, row := range []struct {
 		verdict lock.Verdict
 		pod     lock.PodPhase

@@ -79,7 +79,7 @@ func TestBareStatesAreNamedOnStandardError(t *testing.T) {
 	t.Parallel()
 	c, p := putBare(t, document(7), 2)
 	staging := naming.BackendSelector("other", map[string]string{naming.LabelWorkspace: "staging"})
-	_, err := c.Secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "tfstate-staging-other", Labels: staging}}, metav1.CreateOptions{})
+	_, err := c.Secrets.Create(t.Context(), &corev1.Secret{Name: "tfstate-staging-other", Labels: staging}, metav1.CreateOptions{})
 	check(t, err)
 	second := metav1.ObjectMeta{Name: naming.StateSecret("second", 0), Labels: naming.BackendSelector("second", nil)}
 	_, err = c.Secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: second}, metav1.CreateOptions{})
@@ -111,7 +111,7 @@ func TestBareStateThatIsEncrypted(t *testing.T) {
 	p.onBare(t, "output").want(t, 1, "no Job has copied")
 	encoded, err := ownoutputs.Encode([]byte(withOutput("copied")))
 	check(t, err)
-	outputs := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: ownoutputs.SecretName(c.Suffix)}, Data: ownoutputs.ForEncrypted(encoded, c.Secret(t, 0).Data)}
+	outputs := &corev1.Secret{Name: ownoutputs.SecretName(c.Suffix), Data: ownoutputs.ForEncrypted(encoded, c.Secret(t, 0).Data)}
 	_, err = c.Secrets.Create(t.Context(), outputs, metav1.CreateOptions{})
 	check(t, err)
 	p.onBare(t, "output").want(t, 0, `word = "copied"`)
@@ -136,8 +136,8 @@ func TestLockOfABareStateIsReleasedOnlyOnPurpose(t *testing.T) {
 		heldBy(t, c, "runner@"+pod)
 	}
 	_, err := c.Leases.Create(t.Context(), &coordinationv1.Lease{
-		ObjectMeta: metav1.ObjectMeta{Name: naming.LockLease(c.Suffix), Annotations: map[string]string{lock.InfoAnnotation: `{"ID": "held"}`}},
-		Spec:       coordinationv1.LeaseSpec{HolderIdentity: new("held")},
+		Name: naming.LockLease(c.Suffix), Annotations: map[string]string{lock.InfoAnnotation: `{"ID": "held"}`},
+		Spec: coordinationv1.LeaseSpec{HolderIdentity: new("held")},
 	}, metav1.CreateOptions{})
 	check(t, err)
 	hold("running", corev1.PodRunning)

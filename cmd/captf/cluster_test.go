@@ -24,7 +24,7 @@ func putLockLease(t *testing.T, c *statetest.Cluster) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: naming.LockLease(c.Suffix), Labels: naming.BackendSelector(c.Suffix, own)}}
+	lease := &coordinationv1.Lease{Name: naming.LockLease(c.Suffix), Labels: naming.BackendSelector(c.Suffix, own)}
 	if _, err := c.Leases.Create(t.Context(), lease, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}

@@ -34,7 +34,7 @@ func TestDebugTakesWhatThePodHad(t *testing.T) {
 	job := &batchv1.Job{ObjectMeta: meta}
 	job.Spec.Template.Spec = corev1.PodSpec{
 		ServiceAccountName: "own", RestartPolicy: corev1.RestartPolicyNever,
-		Volumes: []corev1.Volume{{Name: "claim", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "c"}}}},
+		Volumes: []corev1.Volume{{Name: "claim", PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "c"}}},
 		Containers: []corev1.Container{{
 			Name: "main", Image: "image", Args: []string{"run", "--op=apply", "--stack=demo", "--root=git::https://example.test/r.git//env?ref=main"},
 			VolumeMounts: []corev1.VolumeMount{{Name: "claim", MountPath: "/data"}},
@@ -57,7 +57,7 @@ func TestDebugTakesWhatThePodHad(t *testing.T) {
 	p.run(t, "debug", "job/own", "--keep", "main").want(t, 2, "--keep needs --pod")
 	p.run(t, "debug", "pod/own").want(t, 1, "not found")
 
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "own", Labels: job.Spec.Template.Labels}, Spec: job.Spec.Template.Spec}
+	pod := &corev1.Pod{Name: "own", Labels: job.Spec.Template.Labels, Spec: job.Spec.Template.Spec}
 	identity := []corev1.VolumeProjection{{ServiceAccountToken: &corev1.ServiceAccountTokenProjection{Audience: "cloud", Path: "token"}}}
 	pod.Spec.Volumes[0].VolumeSource = corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: identity}}
 	pod, err = client.CoreV1().Pods(namespace).Create(ctx, pod, metav1.CreateOptions{})

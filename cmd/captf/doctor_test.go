@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"os/exec"
 	"strings"
 	"testing"
@@ -45,7 +46,7 @@ func putJob(t *testing.T, c *statetest.Cluster, op naming.Op, attempt int, condi
 	labels[launch.LabelOp] = string(op)
 	jobs := kubetest.Shared(t).Clientset().BatchV1().Jobs(c.Object.Namespace)
 	job, err := jobs.Create(t.Context(), &batchv1.Job{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels},
+		Name: name, Labels: labels,
 		Spec: batchv1.JobSpec{Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{
 			RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{Name: "runner", Image: "example.test/none"}},
 		}}},
@@ -81,16 +82,14 @@ func finish(t *testing.T, c *statetest.Cluster, job *batchv1.Job, condition batc
 func putJobPod(t *testing.T, c *statetest.Cluster, job *batchv1.Job, status corev1.PodStatus) {
 	t.Helper()
 	labels := map[string]string{batchv1.JobNameLabel: job.Name, batchv1.ControllerUidLabel: string(job.UID)}
-	for key, value := range job.Labels {
-		labels[key] = value
-	}
+	maps.Copy(labels, job.Labels)
 	putPod(t, c, job.Name+"-abcde", labels, status)
 }
 
 // putResult creates the ConfigMap that a stopped runner leaves.
 func putResult(t *testing.T, c *statetest.Cluster, job *batchv1.Job, r *result.Result) {
 	t.Helper()
-	cm := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: job.Name + "-result"}, Data: map[string]string{"result.json": string(result.Encode(r))}}
+	cm := &corev1.ConfigMap{Name: job.Name + "-result", Data: map[string]string{"result.json": string(result.Encode(r))}}
 	if _, err := kubetest.Shared(t).Clientset().CoreV1().ConfigMaps(c.Object.Namespace).Create(t.Context(), cm, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -116,7 +115,7 @@ func TestDoctorShowsTheJobsIfTheApprovalsCannotBeRead(t *testing.T) {
 	c := statetest.New(t, kubetest.Shared(t))
 	p := operator(t, c)
 	c.Put(t, statetest.Gzip([]byte(document(7))))
-	damaged := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: approval.SecretName(c.Suffix)}, Data: map[string][]byte{approval.DataKey: []byte("{")}}
+	damaged := &corev1.Secret{Name: approval.SecretName(c.Suffix), Data: map[string][]byte{approval.DataKey: []byte("{")}}
 	_, err := c.Secrets.Create(t.Context(), damaged, metav1.CreateOptions{})
 	check(t, err)
 	const unread = "!!   job     the approvals could not be read: secret captf-approvals-"

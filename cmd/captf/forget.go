@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
 	"github.com/captf/captf-runner/cmd/captf/internal/forget"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
@@ -48,7 +47,7 @@ func (a *app) forgetRequest(ctx context.Context, flags *forgetFlags, args []stri
 	if err != nil {
 		return nil, r, "", err
 	}
-	r = forget.Request{Stack: byhand.Stack{Clients: cl.Clients, Object: o, Suffix: suffix, Captf: cl.captf}, Kubectl: cl.kubectl}
+	r = forget.Request{Clients: cl.Clients, Object: o, Suffix: suffix, Captf: cl.captf, Kubectl: cl.kubectl}
 	if r.Misplaced() {
 		r.Target = shell.Join("--suffix", suffix, "-n", o.Namespace)
 		return cl, r, "the suffix " + suffix, nil

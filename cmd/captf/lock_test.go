@@ -100,8 +100,8 @@ func putPod(t *testing.T, c *statetest.Cluster, name string, labels map[string]s
 	t.Helper()
 	pods := kubetest.Shared(t).Clientset().CoreV1().Pods(c.Object.Namespace)
 	pod, err := pods.Create(t.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "runner", Image: "example.test/none"}}},
+		Name: name, Labels: labels,
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "runner", Image: "example.test/none"}}},
 	}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -191,7 +191,7 @@ func TestForeignLockIsReleasedWithItsID(t *testing.T) {
 func TestLockWithAnEmptyHolderIsRepaired(t *testing.T) {
 	t.Parallel()
 	c := statetest.New(t, kubetest.Shared(t))
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: naming.LockLease(c.Suffix)}, Spec: coordinationv1.LeaseSpec{HolderIdentity: new(string)}}
+	lease := &coordinationv1.Lease{Name: naming.LockLease(c.Suffix), Spec: coordinationv1.LeaseSpec{HolderIdentity: new(string)}}
 	if _, err := c.Leases.Create(t.Context(), lease, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}

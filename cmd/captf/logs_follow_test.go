@@ -58,8 +58,8 @@ func TestLogsFollow(t *testing.T) {
 	follow("starts", func(job string) error {
 		pods := client.CoreV1().Pods(namespace)
 		pod, err := pods.Create(t.Context(), &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Name: "started", Labels: map[string]string{batchv1.JobNameLabel: job}},
-			Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "runner", Image: "m"}}},
+			Name: "started", Labels: map[string]string{batchv1.JobNameLabel: job},
+			Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "runner", Image: "m"}}},
 		}, metav1.CreateOptions{})
 		if err != nil {
 			return err

@@ -86,7 +86,7 @@ func plainPlans(h history.History) (runs []launch.Run) {
 			res.Plan = &result.Plan{Hash: r.Plan.Hash, Review: naming.PlanSecret(r.Job)}
 		}
 		runs = append(runs, launch.Run{
-			Job: naming.Job{Op: r.Op}, Name: r.Name(), CreatedAt: r.Started, Outcome: &launch.Outcome{Verdict: launch.Verdict(r.Outcome), Result: res},
+			Op: r.Op, Name: r.Name(), CreatedAt: r.Started, Outcome: &launch.Outcome{Verdict: launch.Verdict(r.Outcome), Result: res},
 		})
 	}
 	return runs

@@ -21,8 +21,8 @@ import (
 func putLock(t *testing.T, c *statetest.Cluster, id, info string) {
 	t.Helper()
 	lease := &coordinationv1.Lease{
-		ObjectMeta: metav1.ObjectMeta{Name: naming.LockLease(c.Suffix), Annotations: map[string]string{lock.InfoAnnotation: info}},
-		Spec:       coordinationv1.LeaseSpec{HolderIdentity: &id},
+		Name: naming.LockLease(c.Suffix), Annotations: map[string]string{lock.InfoAnnotation: info},
+		Spec: coordinationv1.LeaseSpec{HolderIdentity: &id},
 	}
 	if _, err := c.Leases.Create(t.Context(), lease, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 )
 
 func (a *app) newStatePurgeCommand() *cobra.Command {
-	flags := &forgetFlags{objectFlags: objectFlags{mayLackState: true}}
+	flags := &forgetFlags{mayLackState: true}
 	return flags.addTo(&cobra.Command{
 		Use: "purge STACK", Short: "Delete the backups, the history and all else that is left of a forgotten stack",
 		Args: flags.args, ValidArgsFunction: a.completeObject,

@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
 	"github.com/captf/captf-runner/cmd/captf/internal/forget"
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/stored/approval"
@@ -50,7 +49,7 @@ func forgotten(t *testing.T, c *statetest.Cluster) *statetest.Cluster {
 		approval.PlanSecretName(c.Suffix):             {approval.Label: c.Suffix},
 		job + "-config":                               {launch.LabelConfig: job},
 	} {
-		must(c.Secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}, metav1.CreateOptions{}))
+		must(c.Secrets.Create(t.Context(), &corev1.Secret{Name: name, Labels: labels}, metav1.CreateOptions{}))
 	}
 	check(t, requirement.Store{Secrets: c.Secrets, Suffix: c.Suffix}.Set(t.Context()))
 	holdPodLease(t, c, "gone")
@@ -94,7 +93,7 @@ func TestPurgeLeavesOnlyTheNeighbours(t *testing.T) {
 	for name, labels := range map[string]map[string]string{
 		"my-copy": {naming.LabelBackup: "true", naming.LabelCopySuffix: c.Suffix}, naming.RescueSecret(c.Suffix, 1, 0): nil,
 	} {
-		must(c.Secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}, metav1.CreateOptions{}))
+		must(c.Secrets.Create(t.Context(), &corev1.Secret{Name: name, Labels: labels}, metav1.CreateOptions{}))
 	}
 	neighbours := everything(t, c)
 
@@ -165,7 +164,7 @@ func TestPurgeWaitsForAnAnswer(t *testing.T) {
 // purgeAs returns a request whose client dies after this many requests, and what that request would delete.
 func purgeAs(t *testing.T, c *statetest.Cluster, lives int) (forget.Request, []forget.Remnant) {
 	client := kubetest.Shared(t).Clientset()
-	r := forget.Request{Stack: byhand.Stack{Clients: launch.NewClients(client, c.Object.Namespace), Object: c.Object, Suffix: c.Suffix}}
+	r := forget.Request{Clients: launch.NewClients(client, c.Object.Namespace), Object: c.Object, Suffix: c.Suffix}
 	left := must(r.Remnants(t.Context(), must(inventory.Namespace{Client: client, Name: c.Object.Namespace}.Secrets(t.Context(), ""))))
 	_, mortal, err := kubetest.NewMortal(kubetest.Shared(t).Config(), lives)
 	check(t, err)

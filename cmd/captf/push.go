@@ -27,7 +27,7 @@ type pushFlags struct {
 }
 
 func (a *app) newStatePushCommand() *cobra.Command {
-	flags := &pushFlags{objectFlags: objectFlags{mayBeNew: true}}
+	flags := &pushFlags{mayBeNew: true}
 	c := &cobra.Command{
 		Use: "push STACK FILE", Short: "Make a file the state of a stack",
 		Long: `Make a file the state of a stack, under its lock and with the labels that its Jobs look for. FILE is a

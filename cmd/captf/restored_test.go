@@ -75,8 +75,8 @@ func TestHandoverOfACopyIsRead(t *testing.T) {
 		c := withState(t)
 		run := store.RunOf(putCopiedApply(t, c, launch.Interrupted))
 		must(c.Secrets.Create(t.Context(), &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Name: handover.SecretName(run.Job), OwnerReferences: tt.owners},
-			Data:       map[string][]byte{handover.DataKey: []byte(`{"provisioners":"a.b"}`)},
+			Name: handover.SecretName(run.Job), OwnerReferences: tt.owners,
+			Data: map[string][]byte{handover.DataKey: []byte(`{"provisioners":"a.b"}`)},
 		}, metav1.CreateOptions{}))
 		reader := next.Reader{Client: kubetest.Shared(t).Clientset(), Namespace: c.Object.Namespace, Suffix: c.Suffix}
 		facts, unread := reader.Read(t.Context(), history.Incident{Run: &run})

@@ -28,7 +28,7 @@ func TestNameAloneMayBeAmbiguous(t *testing.T) {
 	c.Put(t, statetest.Gzip([]byte(document(7))))
 	p.run(t, "lock", "show", "worker-0", "-o", "json").want(t, 0, "tm/worker-0")
 	p.run(t, "lock", "show", "--suffix", "0000000000000000-m").want(t, 1, "has the suffix 0000000000000000-m")
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: "lock-tfstate-default-demo"}}
+	lease := &coordinationv1.Lease{Name: "lock-tfstate-default-demo"}
 	if _, err := server.Clientset().CoordinationV1().Leases(c.Object.Namespace).Create(t.Context(), lease, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}

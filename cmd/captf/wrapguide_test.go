@@ -54,7 +54,7 @@ func TestMovingUnderWrap(t *testing.T) {
 
 	dryRun := metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}
 	for _, manifest := range []string{strings.TrimPrefix(blocks[1], "yaml"), string(example)} {
-		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "mine"}}
+		job := &batchv1.Job{Name: "mine"}
 		check(t, yaml.UnmarshalStrict([]byte(manifest), job))
 		spec := &job.Spec.Template.Spec
 		spec.ServiceAccountName, spec.Containers[0].Name, spec.Containers[0].Image = kubetest.JobAccount, "mine", "mine"

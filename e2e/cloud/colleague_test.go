@@ -95,7 +95,7 @@ func (s *site) holdSecrets(t *testing.T, namespaces ...string) <-chan corev1.Sec
 	t.Cleanup(func() { hook.CloseClientConnections(); hook.Close() })
 	client := s.kube.Server.Clientset()
 	_, err := client.AdmissionregistrationV1().ValidatingWebhookConfigurations().Create(t.Context(), &admissionv1.ValidatingWebhookConfiguration{
-		ObjectMeta: metav1.ObjectMeta{Name: namespaces[0]},
+		Name: namespaces[0],
 		Webhooks: []admissionv1.ValidatingWebhook{{
 			Name: "slow.example.test", AdmissionReviewVersions: []string{"v1"}, SideEffects: new(admissionv1.SideEffectClassNone), TimeoutSeconds: new(int32(30)),
 			ClientConfig:      admissionv1.WebhookClientConfig{URL: &hook.URL, CABundle: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: hook.Certificate().Raw})},
@@ -103,13 +103,13 @@ func (s *site) holdSecrets(t *testing.T, namespaces ...string) <-chan corev1.Sec
 			MatchConditions:   []admissionv1.MatchCondition{{Name: "ours", Expression: `request.dryRun || "system:serviceaccounts" in request.userInfo.groups`}},
 			Rules: []admissionv1.RuleWithOperations{{
 				Operations: []admissionv1.OperationType{admissionv1.Create},
-				Rule:       admissionv1.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{"secrets"}},
+				APIGroups:  []string{""}, APIVersions: []string{"v1"}, Resources: []string{"secrets"},
 			}},
 		}},
 	}, metav1.CreateOptions{})
 	must(t, err)
 	harness.Until(t, "the webhook is in force", func() bool {
-		_, err := client.CoreV1().Secrets(namespaces[0]).Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "probe"}}, metav1.CreateOptions{DryRun: []string{"All"}})
+		_, err := client.CoreV1().Secrets(namespaces[0]).Create(t.Context(), &corev1.Secret{Name: "probe"}, metav1.CreateOptions{DryRun: []string{"All"}})
 		return err != nil
 	})
 	return held
@@ -134,10 +134,10 @@ func TestColleaguesObjectsBehindAWebhook(t *testing.T) {
 	}
 	for _, value := range []string{"same", "other"} {
 		data := map[string]string{"value": value}
-		create(corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: old, Name: "old-before-" + value}, StringData: data})
-		create(corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: old, GenerateName: "old-before-" + value + "-"}, StringData: data})
+		create(corev1.Secret{Namespace: old, Name: "old-before-" + value, StringData: data})
+		create(corev1.Secret{Namespace: old, GenerateName: "old-before-" + value + "-", StringData: data})
 	}
-	create(corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: old, Name: "bystander"}, StringData: map[string]string{"value": planted}})
+	create(corev1.Secret{Namespace: old, Name: "bystander", StringData: map[string]string{"value": planted}})
 
 	held := s.holdSecrets(t, old, old+"-new")
 	l := s.Start(t, "apply", "--parallelism", "50")

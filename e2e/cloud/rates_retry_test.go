@@ -86,7 +86,7 @@ func (s *site) useDefaults() {
 // retryOf returns the retry of an apply with these flags, which has this approval, or none if that is nil. writes
 // returns how many writes the site's cloud has had.
 func (s *site) retryOf(t *testing.T, flags, approved []string, writes func() int) retry {
-	r := retry{person: person{site: s, lookout: s}}
+	r := retry{site: s, lookout: s}
 	command := flags
 	if approved != nil {
 		command = approved

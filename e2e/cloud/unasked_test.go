@@ -104,9 +104,9 @@ func (s *site) useCluster(t *testing.T) *holdingCluster {
 	t.Helper()
 	namespace := s.kube.Object.Namespace
 	binding := &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: namespace},
-		RoleRef:    rbacv1.RoleRef{Kind: "ClusterRole", Name: "cluster-admin"},
-		Subjects:   []rbacv1.Subject{{Kind: "Group", Name: "system:serviceaccounts:" + namespace}},
+		Name:     namespace,
+		RoleRef:  rbacv1.RoleRef{Kind: "ClusterRole", Name: "cluster-admin"},
+		Subjects: []rbacv1.Subject{{Kind: "Group", Name: "system:serviceaccounts:" + namespace}},
 	}
 	if _, err := s.kube.Server.Clientset().RbacV1().ClusterRoleBindings().Create(t.Context(), binding, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)

@@ -113,9 +113,8 @@ func guaranteed(pod *corev1.PodSpec, size string) {
 func filled(size string) func(*launch.Template) {
 	return adjusted(func(pod *corev1.PodSpec) {
 		guaranteed(pod, size)
-		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "memory", VolumeSource: corev1.VolumeSource{
-			EmptyDir: &corev1.EmptyDirVolumeSource{Medium: corev1.StorageMediumMemory},
-		}})
+		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "memory",
+			EmptyDir: &corev1.EmptyDirVolumeSource{Medium: corev1.StorageMediumMemory}})
 		pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: "memory", MountPath: "/captf/memory"})
 	})
 }

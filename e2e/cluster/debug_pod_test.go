@@ -190,7 +190,7 @@ func TestDebugPodEditsTheModuleOfCAPTF(t *testing.T) {
 	job := s.captfJob(t, naming.Plan, nil)
 	job.Spec.Suspend = new(true)
 	pod, module := &job.Spec.Template.Spec, corev1.LocalObjectReference{Name: "module"}
-	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "module", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: module}}})
+	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "module", ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: module}})
 	pod.Containers[0].Image = "localhost/captf-opentofu:dev"
 	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: "module", MountPath: "/captf/module"})
 	w := s.debugInPod(t, "job/"+s.start(t, job).Name)

@@ -80,7 +80,7 @@ func quota(what, amount string) func(*testing.T, *subject) {
 	return func(t *testing.T, s *subject) {
 		t.Helper()
 		quotas := s.client.CoreV1().ResourceQuotas(s.object.Namespace)
-		q := &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Name: "tight"}, Spec: corev1.ResourceQuotaSpec{
+		q := &corev1.ResourceQuota{Name: "tight", Spec: corev1.ResourceQuotaSpec{
 			Hard: corev1.ResourceList{corev1.ResourceName(what): resource.MustParse(amount)},
 		}}
 		if _, err := quotas.Create(t.Context(), q, metav1.CreateOptions{}); err != nil {
@@ -141,7 +141,7 @@ func (s *subject) restoreRescued(t *testing.T) {
 	z := gzip.NewWriter(&packed)
 	_, _ = z.Write(state)
 	_ = z.Close()
-	backup := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "demo-backup"}, Data: map[string][]byte{"0": packed.Bytes()}}
+	backup := &corev1.Secret{Name: "demo-backup", Data: map[string][]byte{"0": packed.Bytes()}}
 	if _, err := s.client.CoreV1().Secrets(s.object.Namespace).Create(t.Context(), backup, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -150,7 +150,7 @@ func (s *subject) restoreRescued(t *testing.T) {
 		setFlag(job, "--restore-chunks=1")
 		setFlag(job, "--restore-resources=1")
 		pod := &job.Spec.Template.Spec
-		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "backup", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: backup.Name}}})
+		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "backup", Secret: &corev1.SecretVolumeSource{SecretName: backup.Name}})
 		pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: "backup", MountPath: naming.ConfigPath + "/restore"})
 	})
 	if !succeeded(e) || handedDown(e) != string(result.OutcomeReleased) {

@@ -49,9 +49,8 @@ func newSubject(t *testing.T, runtime string) *subject {
 	if err := os.Chmod(s.data, 0o777); err != nil { // the pods run as another user
 		t.Fatal(err)
 	}
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
-		Name: name, Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"},
-	}}
+	namespace := &corev1.Namespace{
+		Name: name, Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}}
 	if _, err := s.client.CoreV1().Namespaces().Create(t.Context(), namespace, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +80,7 @@ func (s *subject) volume(t *testing.T) {
 	t.Helper()
 	size := corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}
 	modes, class, name := []corev1.PersistentVolumeAccessMode{corev1.ReadWriteMany}, "", s.object.Namespace
-	volume := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.PersistentVolumeSpec{
+	volume := &corev1.PersistentVolume{Name: name, Spec: corev1.PersistentVolumeSpec{
 		Capacity: size, AccessModes: modes, PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimRetain,
 		PersistentVolumeSource: corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: s.data}},
 	}}
@@ -89,7 +88,7 @@ func (s *subject) volume(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { tryKubectl(t, "delete", "persistentvolume", name, "--wait=false") })
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data"}, Spec: corev1.PersistentVolumeClaimSpec{
+	claim := &corev1.PersistentVolumeClaim{Name: "data", Spec: corev1.PersistentVolumeClaimSpec{
 		AccessModes: modes, StorageClassName: &class, VolumeName: name, Resources: corev1.VolumeResourceRequirements{Requests: size},
 	}}
 	if _, err := s.client.CoreV1().PersistentVolumeClaims(name).Create(t.Context(), claim, metav1.CreateOptions{}); err != nil {
@@ -158,9 +157,8 @@ func (s *subject) withData(pod *corev1.PodSpec) {
 	c := &pod.Containers[0]
 	c.Env = append(c.Env, corev1.EnvVar{Name: "PROBE_LEDGER", Value: dataDir + "/ledger"})
 	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "data", MountPath: dataDir})
-	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "data", VolumeSource: corev1.VolumeSource{
-		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"},
-	}})
+	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "data",
+		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}})
 }
 
 // start creates a Job.

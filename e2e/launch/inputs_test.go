@@ -22,7 +22,7 @@ import (
 // secret creates a Secret with one variable, and gives that to the pods as a kubelet would.
 func (s *site) secret(name, key, value string) {
 	s.ownSecrets = append(s.ownSecrets, name)
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}, StringData: map[string]string{key: value}}
+	secret := &corev1.Secret{Name: name, StringData: map[string]string{key: value}}
 	_, err := s.client.CoreV1().Secrets(s.object.Namespace).Create(s.Context(), secret, metav1.CreateOptions{})
 	s.check(err)
 	s.env = append(s.env, key+"="+value)

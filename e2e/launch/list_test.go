@@ -57,7 +57,7 @@ var acceptsAll = regexp.MustCompile(`accept them:\s+(?:-> )?(captf .*)`)
 func (sh *shift) acceptList(n int, apply func(code int) string, find func(screen string) string) {
 	sh.loseAnswers(n + 1)
 	objects := sh.client.CoreV1().ConfigMaps(sh.workloads)
-	theirs := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "app-0"}, Data: map[string]string{"made": "by a colleague"}}
+	theirs := &corev1.ConfigMap{Name: "app-0", Data: map[string]string{"made": "by a colleague"}}
 	_, err := objects.Create(sh.Context(), theirs, metav1.CreateOptions{})
 	sh.check(err)
 	log := apply(-1) + apply(4)

@@ -251,7 +251,7 @@ resource "terraform_data" "gate" {
 
 func typeWithoutImport(sh *shift) {
 	root := sh.onKubernetes()
-	_, err := sh.client.CoreV1().ConfigMaps(sh.workloads).Create(sh.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "shared"}}, metav1.CreateOptions{})
+	_, err := sh.client.CoreV1().ConfigMaps(sh.workloads).Create(sh.Context(), &corev1.ConfigMap{Name: "shared"}, metav1.CreateOptions{})
 	sh.check(err)
 	sh.loseState(root+`
 resource "kubernetes_config_map_v1_data" "ours" {

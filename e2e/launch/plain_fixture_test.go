@@ -76,7 +76,7 @@ func (s *site) newPlainPod(op string) *corev1.Pod {
 	namespace := s.object.Namespace
 	spec := corev1.PodSpec{ServiceAccountName: s.jobsAccount(), RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{Name: "main", Image: "stock"}}}
 	job, err := s.client.BatchV1().Jobs(namespace).Create(s.Context(), &batchv1.Job{
-		ObjectMeta: metav1.ObjectMeta{GenerateName: "plain-" + op + "-"}, Spec: batchv1.JobSpec{Template: corev1.PodTemplateSpec{Spec: spec}},
+		GenerateName: "plain-" + op + "-", Spec: batchv1.JobSpec{Template: corev1.PodTemplateSpec{Spec: spec}},
 	}, metav1.CreateOptions{})
 	s.check(err)
 	s.ran = append(s.ran, *job)
@@ -86,7 +86,7 @@ func (s *site) newPlainPod(op string) *corev1.Pod {
 		owners = append(owners, *metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job")))
 	}
 	pod, err := s.client.CoreV1().Pods(namespace).Create(s.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: job.Name + "-pod", OwnerReferences: owners}, Spec: spec,
+		Name: job.Name + "-pod", OwnerReferences: owners, Spec: spec,
 	}, metav1.CreateOptions{})
 	s.check(err)
 	return pod

@@ -18,7 +18,7 @@ func TestLaunchAsksOnce(t *testing.T) {
 		// A twin with another field manager, which no evidence can prove to be the run's.
 		objects := sh.client.CoreV1().ConfigMaps(sh.workloads)
 		sh.check(objects.Delete(sh.Context(), "app-0", metav1.DeleteOptions{}))
-		twin := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "app-0"}, Data: map[string]string{"made": "by the run"}}
+		twin := &corev1.ConfigMap{Name: "app-0", Data: map[string]string{"made": "by the run"}}
 		_, err := objects.Create(sh.Context(), twin, metav1.CreateOptions{FieldManager: "kubectl-create"})
 		sh.check(err)
 

@@ -66,7 +66,7 @@ func addSurplus(t *testing.T, k *harness.Kubernetes, part int) (name string) {
 	t.Helper()
 	base := k.Secret(t)
 	name = naming.StateSecret(k.Suffix, part)
-	chunk := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: base.Labels}, Data: map[string][]byte{"tfstate": []byte("the end of a longer state")}}
+	chunk := &corev1.Secret{Name: name, Labels: base.Labels, Data: map[string][]byte{"tfstate": []byte("the end of a longer state")}}
 	if _, err := k.Server.Clientset().CoreV1().Secrets(k.Object.Namespace).Create(t.Context(), chunk, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}

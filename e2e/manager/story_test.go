@@ -74,7 +74,7 @@ func newStory(t *testing.T, runtime tools.Runtime, setup setup) *story {
 	f, k := harness.ClusterFixture(t, runtime)
 	k.Kubeconfig = k.Server.Kubeconfig(t, k.Object.Namespace, role)
 	f.Env = append(f.Env, "PROBE_LEDGER="+filepath.Join(f.Dir, "ledger"))
-	s := &story{Fixture: f, manager: manager{setup: setup}, t: t, kube: k}
+	s := &story{Fixture: f, setup: setup, t: t, kube: k}
 	program := filepath.Join(f.Dir, "runner") // the name selects the dialect
 	s.must(os.Symlink(f.Binary, program))
 	f.Binary = program

@@ -114,9 +114,7 @@ func (c *controller) inherits(t *testing.T) bool {
 // takesOver has a run lease left by a Job that was never created.
 func (c *controller) takesOver(t *testing.T) bool {
 	lease := &coordinationv1.Lease{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: naming.RunLease(naming.Suffix(c.object.id)), Annotations: map[string]string{"captf.io/lease-acquired-at": "2026-01-01T00:00:00Z"},
-		},
+		Name: naming.RunLease(naming.Suffix(c.object.id)), Annotations: map[string]string{"captf.io/lease-acquired-at": "2026-01-01T00:00:00Z"},
 		Spec: coordinationv1.LeaseSpec{HolderIdentity: new(c.earlierJob(t))},
 	}
 	_, err := c.admin.CoordinationV1().Leases(c.object.id.Namespace).Create(t.Context(), lease, metav1.CreateOptions{})
@@ -152,7 +150,7 @@ func (c *controller) rewrites(t *testing.T) bool {
 	whole := &launch.Launcher{Clients: launch.NewClients(c.admin, c.object.id.Namespace)}
 	_, job, err := whole.Preview(t.Context(), c.object)
 	must(t, err)
-	config := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: job.Name + "-config"}}
+	config := &corev1.Secret{Name: job.Name + "-config"}
 	_, err = c.admin.CoreV1().Secrets(c.object.id.Namespace).Create(t.Context(), config, metav1.CreateOptions{})
 	must(t, err)
 	return c.applies(t)

@@ -5,6 +5,7 @@ package rbac
 import (
 	"context"
 	"errors"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -112,10 +113,8 @@ func (p *person) exit(t *testing.T) int {
 func (p *person) pod(t *testing.T, job batchv1.Job) *corev1.Pod {
 	t.Helper()
 	labels := map[string]string{batchv1.JobNameLabel: job.Name, batchv1.ControllerUidLabel: string(job.UID)}
-	for key, value := range job.Spec.Template.Labels {
-		labels[key] = value
-	}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: job.Name + "-9zzzz", Labels: labels}, Spec: job.Spec.Template.Spec}
+	maps.Copy(labels, job.Spec.Template.Labels)
+	pod := &corev1.Pod{Name: job.Name + "-9zzzz", Labels: labels, Spec: job.Spec.Template.Spec}
 	made, err := p.admin.CoreV1().Pods(p.namespace).Create(t.Context(), pod, metav1.CreateOptions{})
 	must(t, err)
 	p.await(t, "job "+job.Name+" runs")
@@ -164,7 +163,7 @@ func (p *person) node(t *testing.T, kubelet net.Addr) string {
 	number, err := strconv.ParseInt(port, 10, 32)
 	must(t, err)
 	nodes := p.admin.CoreV1().Nodes()
-	node, err := nodes.Create(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: p.namespace}}, metav1.CreateOptions{})
+	node, err := nodes.Create(t.Context(), &corev1.Node{Name: p.namespace}, metav1.CreateOptions{})
 	must(t, err)
 	node.Status.Addresses = []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: host}}
 	node.Status.DaemonEndpoints.KubeletEndpoint.Port = int32(number)
@@ -178,7 +177,7 @@ func (p *person) node(t *testing.T, kubelet net.Addr) string {
 func (p *person) isWarned(t *testing.T) bool {
 	job := p.launch(t)
 	warning := &corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{GenerateName: "e-"},
+		GenerateName:   "e-",
 		InvolvedObject: corev1.ObjectReference{Kind: "Job", Name: job.Name, Namespace: p.namespace},
 		Type:           corev1.EventTypeWarning, Reason: "FailedCreate", Message: "exceeded quota",
 	}

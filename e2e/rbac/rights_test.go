@@ -118,7 +118,7 @@ func kept(t *testing.T, j *job) bool {
 // request itself.
 func shrunk(t *testing.T, j *job) bool {
 	const chunk = "tfstate-default-demo-part-1"
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: chunk}}
+	secret := &corev1.Secret{Name: chunk}
 	if _, err := j.server.Clientset().CoreV1().Secrets(j.namespace).Create(t.Context(), secret, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}

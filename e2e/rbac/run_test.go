@@ -38,7 +38,7 @@ func newJob(t *testing.T, runtime tools.Runtime, granted []right) *job {
 	j := &job{server: kubetest.Shared(t), runtime: runtime, dir: t.TempDir()}
 	j.namespace = j.server.Namespace(t)
 	j.kubeconfig = j.server.Kubeconfig(t, j.namespace, rules(granted))
-	object := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "demo-apply"}, Spec: batchv1.JobSpec{
+	object := &batchv1.Job{Name: "demo-apply", Spec: batchv1.JobSpec{
 		Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{
 			RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{Name: "runner", Image: "none"}},
 		}},

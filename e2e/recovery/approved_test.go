@@ -26,7 +26,7 @@ func TestApprovalOutlastsAFailedReplacement(t *testing.T) {
 			flags := []string{"--var", "release=two", "--plan-key-file", s.PlanKey(t)}
 			flags = append(flags, "--expect-plan", s.Must(t, 0, "plan", flags...).Result.Plan.Hash)
 			api := s.kube.Server.Clientset().CoreV1().ConfigMaps(s.kube.Object.Namespace)
-			obstacle := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "replaced-two-0"}}
+			obstacle := &corev1.ConfigMap{Name: "replaced-two-0"}
 			if _, err := api.Create(t.Context(), obstacle, metav1.CreateOptions{}); err != nil {
 				t.Fatal(err)
 			}

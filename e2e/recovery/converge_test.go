@@ -99,7 +99,7 @@ resource "kubernetes_manifest" "m" {
 }`)
 	namespace := s.kube.Object.Namespace
 	mayListCRDs := &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: namespace}, RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: "cluster-admin"},
+		Name: namespace, RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: "cluster-admin"},
 		Subjects: []rbacv1.Subject{{Kind: "Group", Name: "system:serviceaccounts:" + namespace}},
 	}
 	if _, err := s.kube.Server.Clientset().RbacV1().ClusterRoleBindings().Create(t.Context(), mayListCRDs, metav1.CreateOptions{}); err != nil {

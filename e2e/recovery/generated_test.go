@@ -87,9 +87,9 @@ func TestOwnClusterSaysNothingAboutATokenInAnother(t *testing.T) {
 	s := newTokenSite(t)
 	other, namespace := kubetest.Start(t), s.kube.Object.Namespace
 	core := other.Clientset().CoreV1()
-	_, err := core.Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}, metav1.CreateOptions{})
+	_, err := core.Namespaces().Create(t.Context(), &corev1.Namespace{Name: namespace}, metav1.CreateOptions{})
 	must(t, err)
-	_, err = core.Secrets(namespace).Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: naming.JournalSecret(s.kube.Suffix)}}, metav1.CreateOptions{})
+	_, err = core.Secrets(namespace).Create(t.Context(), &corev1.Secret{Name: naming.JournalSecret(s.kube.Suffix)}, metav1.CreateOptions{})
 	must(t, err)
 	s.killInCreateOfToken(t, other, true)
 	o := s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...)

@@ -124,14 +124,14 @@ func (s *site) slowAdmission(t *testing.T) (waiting *atomic.Bool) {
 	t.Cleanup(func() { hook.CloseClientConnections(); hook.Close() })
 	client, namespace := s.kube.Server.Clientset(), s.kube.Object.Namespace
 	_, err := client.AdmissionregistrationV1().ValidatingWebhookConfigurations().Create(t.Context(), &admissionv1.ValidatingWebhookConfiguration{
-		ObjectMeta: metav1.ObjectMeta{Name: namespace},
+		Name: namespace,
 		Webhooks: []admissionv1.ValidatingWebhook{{
 			Name: "slow.example.test", AdmissionReviewVersions: []string{"v1"}, SideEffects: new(admissionv1.SideEffectClassNone), TimeoutSeconds: new(int32(30)),
 			ClientConfig:      admissionv1.WebhookClientConfig{URL: &hook.URL, CABundle: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: hook.Certificate().Raw})},
 			NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: namespace}},
 			Rules: []admissionv1.RuleWithOperations{{
 				Operations: []admissionv1.OperationType{admissionv1.Create},
-				Rule:       admissionv1.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{"configmaps"}},
+				APIGroups:  []string{""}, APIVersions: []string{"v1"}, Resources: []string{"configmaps"},
 			}},
 		}},
 	}, metav1.CreateOptions{})
@@ -139,7 +139,7 @@ func (s *site) slowAdmission(t *testing.T) (waiting *atomic.Bool) {
 		t.Fatal(err)
 	}
 	harness.Until(t, "the webhook is in force", func() bool {
-		_, _ = client.CoreV1().ConfigMaps(namespace).Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "probe"}}, metav1.CreateOptions{DryRun: []string{"All"}})
+		_, _ = client.CoreV1().ConfigMaps(namespace).Create(t.Context(), &corev1.ConfigMap{Name: "probe"}, metav1.CreateOptions{DryRun: []string{"All"}})
 		return active.Load()
 	})
 	return waiting
@@ -147,7 +147,7 @@ func (s *site) slowAdmission(t *testing.T) (waiting *atomic.Bool) {
 
 func TestForeignObjectBehindASlowWebhook(t *testing.T) {
 	s := newSite(t, tools.Default(t, "tofu").Runtime, configMaps("named", 1, "name", "a", ""))
-	theirs := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "a-0"}, Data: map[string]string{"address": "theirs"}}
+	theirs := &corev1.ConfigMap{Name: "a-0", Data: map[string]string{"address": "theirs"}}
 	if _, err := s.kube.Server.Clientset().CoreV1().ConfigMaps(s.kube.Object.Namespace).Create(t.Context(), theirs, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}

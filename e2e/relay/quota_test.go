@@ -33,7 +33,7 @@ func (s site) fillQuota(t *testing.T) (lift func()) {
 	count := func(n int64) corev1.ResourceList {
 		return corev1.ResourceList{corev1.ResourceSecrets: *resource.NewQuantity(n, resource.DecimalSI)}
 	}
-	quota, err := quotas.Create(ctx, &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Name: "q"}, Spec: corev1.ResourceQuotaSpec{Hard: count(60)}}, metav1.CreateOptions{})
+	quota, err := quotas.Create(ctx, &corev1.ResourceQuota{Name: "q", Spec: corev1.ResourceQuotaSpec{Hard: count(60)}}, metav1.CreateOptions{})
 	check(t, err)
 	quota.Status = corev1.ResourceQuotaStatus{Hard: count(60), Used: count(60)}
 	_, err = quotas.UpdateStatus(ctx, quota, metav1.UpdateOptions{})
@@ -56,7 +56,7 @@ func (s site) fillQuota(t *testing.T) (lift func()) {
 		}
 	}()
 	isFull := func() bool {
-		_, err := secrets.Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "probe"}}, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+		_, err := secrets.Create(ctx, &corev1.Secret{Name: "probe"}, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 		return err != nil && strings.Contains(err.Error(), "exceeded quota")
 	}
 	harness.Until(t, "the quota applies", isFull)

@@ -19,7 +19,7 @@ import (
 // aboutConfigMap creates an object to send events about, and returns the value of --event-object for it.
 func aboutConfigMap(t *testing.T, k *harness.Kubernetes) string {
 	t.Helper()
-	object := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "the-object"}}
+	object := &corev1.ConfigMap{Name: "the-object"}
 	object, err := k.Server.Clientset().CoreV1().ConfigMaps(k.Object.Namespace).Create(t.Context(), object, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)

@@ -19,7 +19,7 @@ import (
 
 func TestEvents(t *testing.T) {
 	f, k := harness.ClusterFixture(t, tools.Runtimes(t)[0])
-	about := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "the-object"}}
+	about := &corev1.ConfigMap{Name: "the-object"}
 	client := k.Server.Clientset().CoreV1()
 	about, err := client.ConfigMaps(k.Object.Namespace).Create(t.Context(), about, metav1.CreateOptions{})
 	if err != nil {

@@ -5,6 +5,7 @@ package resume
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -140,9 +141,7 @@ func (w *world) before(server http.Handler) http.Handler {
 			return
 		}
 		send()
-		for name, values := range answer.Header() {
-			client.Header()[name] = values
-		}
+		maps.Copy(client.Header(), answer.Header())
 		client.WriteHeader(answer.Code)
 		_, _ = answer.Body.WriteTo(client) // the provider may be dead
 	})

@@ -71,7 +71,7 @@ func removeNamespace(cluster kubernetes.Interface, name string) []removal {
 		}},
 		{name: "removed", do: func(ctx context.Context) error { return finalizeNamespace(ctx, cluster, name) }},
 		{name: "made again", do: func(ctx context.Context) error {
-			namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
+			namespace := &corev1.Namespace{Name: name}
 			_, err := core.Namespaces().Create(ctx, namespace, metav1.CreateOptions{})
 			return err
 		}},

@@ -120,7 +120,7 @@ func TestRequests(t *testing.T) {
 		got = request{r.Method, r.URL.String(), r.Header.Get("Authorization"), string(body)}
 		_, _ = io.WriteString(w, `{"metadata":{"name":"s","resourceVersion":"8"},"data":{"k":"dg=="},"type":"Opaque"}`)
 	})
-	secret := &kube.Secret{ObjectMeta: metav1.ObjectMeta{Name: "s", ResourceVersion: "7"}, Data: map[string][]byte{"k": []byte("v")}}
+	secret := &kube.Secret{Name: "s", ResourceVersion: "7", Data: map[string][]byte{"k": []byte("v")}}
 	updated, err := client.Secrets("ns").Update(t.Context(), secret, metav1.UpdateOptions{DryRun: []string{"All"}})
 	if err != nil {
 		t.Fatal(err)

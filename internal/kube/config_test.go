@@ -40,15 +40,15 @@ func TestConfig(t *testing.T) {
 	}{
 		"current context":      {Config{ConfigPath: path}, rest.Config{Host: "https://one.example", BearerToken: "token-of-ann"}},
 		"home":                 {Config{ConfigPath: "~/config"}, rest.Config{Host: "https://one.example", BearerToken: "token-of-ann"}},
-		"other context":        {Config{ConfigPath: path, ConfigContext: "two"}, rest.Config{Host: "https://two.example", Username: "bob", Password: "bobs", TLSClientConfig: rest.TLSClientConfig{Insecure: true}}},
+		"other context":        {Config{ConfigPath: path, ConfigContext: "two"}, rest.Config{Host: "https://two.example", Username: "bob", Password: "bobs", Insecure: true}},
 		"other user":           {Config{ConfigPath: path, ConfigContextAuthInfo: "bob"}, rest.Config{Host: "https://one.example", Username: "bob", Password: "bobs"}},
-		"other cluster":        {Config{ConfigPath: path, ConfigContextCluster: "two"}, rest.Config{Host: "https://two.example", BearerToken: "token-of-ann", TLSClientConfig: rest.TLSClientConfig{Insecure: true}}},
-		"several files":        {Config{ConfigPaths: []string{path, second}, ConfigContext: "due"}, rest.Config{Host: "https://due.example", Username: "bob", Password: "bobs", TLSClientConfig: rest.TLSClientConfig{Insecure: true}}},
+		"other cluster":        {Config{ConfigPath: path, ConfigContextCluster: "two"}, rest.Config{Host: "https://two.example", BearerToken: "token-of-ann", Insecure: true}},
+		"several files":        {Config{ConfigPaths: []string{path, second}, ConfigContext: "due"}, rest.Config{Host: "https://due.example", Username: "bob", Password: "bobs", Insecure: true}},
 		"path wins over paths": {Config{ConfigPath: path, ConfigPaths: []string{second}}, rest.Config{Host: "https://one.example", BearerToken: "token-of-ann"}},
 		"host and token alone": {Config{Host: "https://h.example", Token: "t"}, rest.Config{Host: "https://h.example", BearerToken: "t"}},
 		"single values replaced": {
 			Config{ConfigPath: path, Host: "https://h.example", Token: "t", Username: "u", Password: "p", Insecure: true, ClientCertificate: "cert", ClientKey: "key", ClusterCACertificate: "ca"},
-			rest.Config{Host: "https://h.example", BearerToken: "t", Username: "u", Password: "p", TLSClientConfig: rest.TLSClientConfig{Insecure: true, CertData: []byte("cert"), KeyData: []byte("key"), CAData: []byte("ca")}},
+			rest.Config{Host: "https://h.example", BearerToken: "t", Username: "u", Password: "p", Insecure: true, CertData: []byte("cert"), KeyData: []byte("key"), CAData: []byte("ca")},
 		},
 	}
 	for name, test := range tests {

@@ -116,8 +116,8 @@ func (c Clients) planKey(ctx context.Context, name string) ([]byte, error) {
 		key := make([]byte, planKeySize)
 		_, _ = rand.Read(key) // never fails
 		secret, err = c.Secrets.Create(ctx, &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{naming.LabelManaged: "true"}},
-			Data:       map[string][]byte{jobspec.KeyFile: key},
+			Name: name, Labels: map[string]string{naming.LabelManaged: "true"},
+			Data: map[string][]byte{jobspec.KeyFile: key},
 		}, metav1.CreateOptions{})
 	}
 	if apierrors.IsAlreadyExists(err) {

@@ -161,10 +161,9 @@ func TestCopiesKeepTheOrderOfTheirOriginals(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
+		return &batchv1.Job{
 			Name: name, UID: "copy", CreationTimestamp: metav1.NewTime(epoch.Add(restored)),
-			Annotations: map[string]string{jobmark.Original: original.Job{UID: "original", Created: epoch.Add(created)}.Encode()},
-		}}
+			Annotations: map[string]string{jobmark.Original: original.Job{UID: "original", Created: epoch.Add(created)}.Encode()}}
 	}
 	runs, _ := runsOf(id, []*batchv1.Job{copyOf(naming.Destroy, time.Minute, time.Hour), copyOf(naming.Apply, 0, 2*time.Hour)})
 	if runs[0].Op != naming.Apply {
@@ -293,7 +292,7 @@ func TestDeletedNamespaceIsNamedAsTheCause(t *testing.T) {
 
 // awaitTermination waits until the admission of the API server has seen that the namespace is being deleted.
 func (f *fixture) awaitTermination() {
-	probe := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "probe"}}
+	probe := &corev1.ConfigMap{Name: "probe"}
 	for {
 		_, err := f.client.CoreV1().ConfigMaps(f.object.id.Namespace).Create(f.Context(), probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 		if err != nil {

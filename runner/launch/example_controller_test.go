@@ -83,13 +83,13 @@ func Example_unitTest() {
 		Questions:    []launch.Question{{ID: "q-1", Address: "aws_vpc.main", Blocks: true}},
 	}}
 	controller := networkController{launcher: launcher}
-	n := &network{ObjectMeta: metav1.ObjectMeta{Name: "prod", Finalizers: []string{"example.com/destroy"}}}
+	n := &network{Name: "prod", Finalizers: []string{"example.com/destroy"}}
 
 	_, err := controller.reconcile(ctx, n)
 	fmt.Println(n.Status.Conditions[0].Reason, n.Status.Questions[0].Address, err)
 
 	n.DeletionTimestamp = new(metav1.Now())
-	launcher.status = launch.Status{Report: launch.Report{Gone: true}}
+	launcher.status = launch.Status{Gone: true}
 	_, err = controller.reconcile(ctx, n)
 	fmt.Println(launcher.got.Schedule.Deleting, launcher.got.Schedule.ApplyStarted, n.Finalizers, err)
 	// Output:

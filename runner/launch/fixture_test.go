@@ -160,7 +160,7 @@ func (f *fixture) leases(selector string) []string {
 // configMap stores a document as a runner would.
 func (f *fixture) configMap(name, key, document string) {
 	f.Helper()
-	cm := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}, Data: map[string]string{key: document}}
+	cm := &corev1.ConfigMap{Name: name, Data: map[string]string{key: document}}
 	if _, err := f.client.CoreV1().ConfigMaps(f.object.id.Namespace).Create(f.Context(), cm, metav1.CreateOptions{}); err != nil {
 		f.Fatal(err)
 	}

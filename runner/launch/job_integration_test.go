@@ -38,7 +38,7 @@ func TestNewJobIsAccepted(t *testing.T) {
 			t.Errorf("%s: %v", op, err)
 			continue
 		}
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{GenerateName: made.Name + "-"}, Spec: made.Spec.Template.Spec}
+		pod := &corev1.Pod{GenerateName: made.Name + "-", Spec: made.Spec.Template.Spec}
 		if _, err := client.CoreV1().Pods(namespace).Create(t.Context(), pod, metav1.CreateOptions{}); err != nil {
 			t.Errorf("%s: its pod: %v", op, err)
 		}

@@ -41,7 +41,7 @@ func TestNewJob(t *testing.T) {
 			o.Desired.Tick = "monday"
 			o.ForceUnlock = "0f-$(HOME)"
 			o.Template.VarFiles = []string{"0.tfvars"}
-			o.Template.EnvFrom = []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "cloud"}}}}
+			o.Template.EnvFrom = []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{Name: "cloud"}}}
 		}),
 		"restore": order(t, naming.Restore, func(o *Order) {
 			o.Reference = corev1.ObjectReference{}

@@ -41,7 +41,7 @@ func TestDefaultRequests(t *testing.T) {
 				f.object.template.Patch = []byte(tt.patch)
 			}
 			if tt.limits != nil {
-				limits := &corev1.LimitRange{ObjectMeta: metav1.ObjectMeta{Name: "limits"}, Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{*tt.limits}}}
+				limits := &corev1.LimitRange{Name: "limits", Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{*tt.limits}}}
 				_, err := core.LimitRanges(namespace).Create(t.Context(), limits, metav1.CreateOptions{})
 				f.must(err)
 			}

@@ -34,7 +34,7 @@ func (p *pass) blameNamespace(ctx context.Context, err error) error {
 // probeNamespace creates a Lease as a dry run, and returns the API server's error. A launcher has no right to read
 // namespaces, but that error shows whether its namespace is being deleted.
 func (p *pass) probeNamespace(ctx context.Context) error {
-	probe := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{GenerateName: "captf-"}}
+	probe := &coordinationv1.Lease{GenerateName: "captf-"}
 	_, err := p.Clients.Leases.Create(ctx, probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 	return err
 }

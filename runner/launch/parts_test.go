@@ -97,7 +97,7 @@ func TestUploadIsWrittenOnce(t *testing.T) {
 	m.must(err)
 	defer writes.Stop()
 	job := m.starts(naming.Apply)
-	m.put(corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "last"}})
+	m.put(corev1.Secret{Name: "last"})
 	written := 0
 	for event := range writes.ResultChan() {
 		secret := event.Object.(*corev1.Secret)

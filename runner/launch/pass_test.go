@@ -384,7 +384,7 @@ func (f *fixture) leaveUnfilled() {
 		f.Fatal(err)
 	}
 	suffix := naming.Suffix(f.object.id)
-	empty := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: naming.StateSecret(suffix, 0), Labels: naming.BackendSelector(suffix, owned)}}
+	empty := &corev1.Secret{Name: naming.StateSecret(suffix, 0), Labels: naming.BackendSelector(suffix, owned)}
 	if _, err := f.client.CoreV1().Secrets(f.object.id.Namespace).Create(f.Context(), empty, metav1.CreateOptions{}); err != nil {
 		f.Fatal(err)
 	}

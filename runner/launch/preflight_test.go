@@ -26,9 +26,8 @@ func TestDeletionLeavesTheObjectsOfARenamedStack(t *testing.T) {
 		"resources": [{"mode": "managed", "type": "a", "name": "b", "instances": [{"attributes": {"id": "1"}}]}]}`))
 	_, err = secrets.Update(t.Context(), own, metav1.UpdateOptions{})
 	m.must(err)
-	renamed := &corev1.Secret{Data: own.Data, ObjectMeta: metav1.ObjectMeta{
-		Name: naming.StateSecret("new", 0), Labels: naming.BackendSelector("new", map[string]string{naming.LabelManaged: "true"}),
-	}}
+	renamed := &corev1.Secret{Data: own.Data,
+		Name: naming.StateSecret("new", 0), Labels: naming.BackendSelector("new", map[string]string{naming.LabelManaged: "true"})}
 	_, err = secrets.Create(t.Context(), renamed, metav1.CreateOptions{})
 	m.must(err)
 

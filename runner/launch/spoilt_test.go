@@ -124,7 +124,7 @@ func (f *fixture) endJobsWithoutPod() {
 		if r.Finished {
 			continue
 		}
-		left := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: resultName(r.Name)}, Data: map[string]string{
+		left := &corev1.ConfigMap{Name: resultName(r.Name), Data: map[string]string{
 			resultKey: strings.Replace(jobtest.Succeeded.Message, "apply", string(r.Op), 1),
 		}}
 		if _, err := f.client.CoreV1().ConfigMaps(f.object.id.Namespace).Create(f.Context(), left, metav1.CreateOptions{}); err != nil {

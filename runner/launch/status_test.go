@@ -78,14 +78,14 @@ func TestDriftCheckLeavesTheOutputsAlone(t *testing.T) {
 				m.must(err)
 				m.collectState()
 				m.object.uid, m.object.desired = "", Desired{Op: naming.Restore, Tick: "by hand", Restore: Restore{Set: sets[0].Name}}
-				m.endShrunk(&batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: m.start()}}, jobtest.Succeeded)
+				m.endShrunk(&batchv1.Job{Name: m.start()}, jobtest.Succeeded)
 			},
 			func(m *managed) { m.endShrunk(check(m), noDrift) },
 		},
 		"a check by hand, and no drift": {
 			func(m *managed) {
 				m.object.uid, m.object.desired = "", Desired{Op: naming.Drift, Tick: "by hand"}
-				m.endShrunk(&batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: m.start()}}, drift)
+				m.endShrunk(&batchv1.Job{Name: m.start()}, drift)
 			},
 			func(m *managed) { m.endShrunk(check(m), noDrift) },
 		},
@@ -128,7 +128,7 @@ func TestMissingStateInADeletedNamespace(t *testing.T) {
 			m.spec.Schedule.Paused = false
 			if tt.started {
 				status = m.comesTo(ReasonDue)
-				m.end(&batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: status.Created}}, jobtest.Failed)
+				m.end(&batchv1.Job{Name: status.Created}, jobtest.Failed)
 				m.comesTo(ReasonBackingOff)
 			}
 			m.spec.Schedule.ApplyStarted, m.spec.Schedule.Deleting = status.ApplyStarted, true

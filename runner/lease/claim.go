@@ -6,7 +6,6 @@ import (
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -69,12 +68,10 @@ func (c Claim) lease(kind, name string, now time.Time) (*coordinationv1.Lease, e
 	labels[LabelKind] = kind
 	seconds := int32(c.backstop().Round(time.Second) / time.Second)
 	return &coordinationv1.Lease{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: name, Namespace: c.Object.Namespace, Labels: labels,
-			Annotations: map[string]string{
-				AnnotationOp:         string(c.Op),
-				AnnotationAcquiredAt: now.UTC().Format(time.RFC3339Nano),
-			},
+		Name: name, Namespace: c.Object.Namespace, Labels: labels,
+		Annotations: map[string]string{
+			AnnotationOp:         string(c.Op),
+			AnnotationAcquiredAt: now.UTC().Format(time.RFC3339Nano),
 		},
 		Spec: coordinationv1.LeaseSpec{HolderIdentity: &c.Job, LeaseDurationSeconds: &seconds},
 	}, nil

@@ -64,22 +64,20 @@ func TestFromLease(t *testing.T) {
 	}{
 		"whole": {
 			coordinationv1.Lease{
-				ObjectMeta: metav1.ObjectMeta{
-					Name: "l", CreationTimestamp: created,
-					Labels:      map[string]string{lease.LabelKind: lease.KindRun, naming.LabelOwnerKind: "TerraformMachine"},
-					Annotations: map[string]string{lease.AnnotationOp: "apply", lease.AnnotationAcquiredAt: "2026-11-30T01:02:03Z"},
-				},
-				Spec: coordinationv1.LeaseSpec{HolderIdentity: &job, LeaseDurationSeconds: &seconds},
+				Name: "l", CreationTimestamp: created,
+				Labels:      map[string]string{lease.LabelKind: lease.KindRun, naming.LabelOwnerKind: "TerraformMachine"},
+				Annotations: map[string]string{lease.AnnotationOp: "apply", lease.AnnotationAcquiredAt: "2026-11-30T01:02:03Z"},
+				Spec:        coordinationv1.LeaseSpec{HolderIdentity: &job, LeaseDurationSeconds: &seconds},
 			},
 			lease.Record{
 				Name: "l", Job: "j", Kind: lease.KindRun, Owner: naming.Machine, Op: naming.Apply,
 				AcquiredAt: time.Date(2026, 11, 30, 1, 2, 3, 0, time.UTC), Backstop: 75 * time.Minute,
 			},
 		},
-		"bare":        {coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: created}}, lease.Record{AcquiredAt: created.Time, Backstop: 75 * time.Minute}},
-		"no backstop": {coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: created}, Spec: coordinationv1.LeaseSpec{LeaseDurationSeconds: &zero}}, lease.Record{AcquiredAt: created.Time, Backstop: 75 * time.Minute}},
+		"bare":        {coordinationv1.Lease{CreationTimestamp: created}, lease.Record{AcquiredAt: created.Time, Backstop: 75 * time.Minute}},
+		"no backstop": {coordinationv1.Lease{CreationTimestamp: created, Spec: coordinationv1.LeaseSpec{LeaseDurationSeconds: &zero}}, lease.Record{AcquiredAt: created.Time, Backstop: 75 * time.Minute}},
 		"no time": {
-			coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: created, Annotations: map[string]string{lease.AnnotationAcquiredAt: "noon"}}},
+			coordinationv1.Lease{CreationTimestamp: created, Annotations: map[string]string{lease.AnnotationAcquiredAt: "noon"}},
 			lease.Record{AcquiredAt: created.Time, Backstop: 75 * time.Minute},
 		},
 	}

@@ -45,7 +45,7 @@ func Acquire(ctx context.Context, leases Creator, c Claim) error {
 func acquireOnce(ctx context.Context, leases Creator, c Claim) error {
 	lease, err := leases.Get(ctx, c.Name, metav1.GetOptions{})
 	if absent.Is(err) {
-		lease = &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: c.Name, Labels: c.Labels}}
+		lease = &coordinationv1.Lease{Name: c.Name, Labels: c.Labels}
 		_, err := leases.Create(ctx, taken(lease, c.Info), metav1.CreateOptions{})
 		return apiError(c.Name, "create", err)
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 
 	"github.com/captf/captf-runner/runner/launch"
@@ -50,11 +49,9 @@ func leftLock(o naming.Object) *coordinationv1.Lease {
 	}
 	id := "1dc81f46-c73c-e80d-8b5a-47eff734d8f9"
 	return &coordinationv1.Lease{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: naming.LockLease(naming.Suffix(o)), Namespace: o.Namespace,
-			Annotations: map[string]string{
-				lock.InfoAnnotation: `{"ID":"` + id + `","Operation":"OperationTypeApply","Who":"nonroot@` + job + `-x7k2p"}`,
-			},
+		Name: naming.LockLease(naming.Suffix(o)), Namespace: o.Namespace,
+		Annotations: map[string]string{
+			lock.InfoAnnotation: `{"ID":"` + id + `","Operation":"OperationTypeApply","Who":"nonroot@` + job + `-x7k2p"}`,
 		},
 		Spec: coordinationv1.LeaseSpec{HolderIdentity: &id},
 	}

@@ -74,14 +74,12 @@ func (a *api) write(lease *coordinationv1.Lease) {
 // held returns the Lease as it is while a run on host holds the lock.
 func held(id, host string) *coordinationv1.Lease {
 	return &coordinationv1.Lease{
-		ObjectMeta: metav1.ObjectMeta{
-			Name:            leaseName,
-			ResourceVersion: "41",
-			Labels:          map[string]string{"tfstate": "true"},
-			Annotations: map[string]string{
-				"other":             "kept",
-				lock.InfoAnnotation: infoJSON(id, host),
-			},
+		Name:            leaseName,
+		ResourceVersion: "41",
+		Labels:          map[string]string{"tfstate": "true"},
+		Annotations: map[string]string{
+			"other":             "kept",
+			lock.InfoAnnotation: infoJSON(id, host),
 		},
 		Spec: coordinationv1.LeaseSpec{HolderIdentity: &id},
 	}

@@ -47,8 +47,8 @@ func (o object) run(t *testing.T, namespace, name string, phase corev1.PodPhase,
 	t.Helper()
 	pods := o.client.CoreV1().Pods(namespace)
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "runner", Image: "example.test/none"}}},
+		Name: name,
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "runner", Image: "example.test/none"}}},
 	}
 	if terminating {
 		pod.Finalizers = []string{"example.test/held"}

@@ -69,11 +69,12 @@ func (f *Fixture) Write(t *testing.T, name, text string) {
 // Variables writes the variables file. The values are JSON.
 func (f *Fixture) Variables(t *testing.T, values map[string]string) {
 	t.Helper()
-	text := `{"files": "` + f.Files + `"`
+	var text strings.Builder
+	text.WriteString(`{"files": "` + f.Files + `"`)
 	for name, value := range values {
-		text += `, "` + name + `": ` + value
+		text.WriteString(`, "` + name + `": ` + value)
 	}
-	f.Write(t, "terraform.tfvars.json", text+"}")
+	f.Write(t, "terraform.tfvars.json", text.String()+"}")
 }
 
 // Outcome is the exit code, the result and the output of a run.

@@ -6,6 +6,7 @@ import (
 	"debug/elf"
 	"encoding/binary"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"runtime"
 	"strings"
@@ -42,9 +43,7 @@ func TestMissingLoader(t *testing.T) {
 	} {
 		c := complete()
 		c.files[other+"1.0.0/linux_mips/terraform-provider-other"] = entry{mode: 0o755, text: dynamic("/lib/mips")}
-		for name, e := range files {
-			c.files[name] = e
-		}
+		maps.Copy(c.files, files)
 		c.files["lib"] = entry{link: "usr/lib"}
 		var errors []string
 		for _, f := range looked(t, c).Check(t.Context(), false) {

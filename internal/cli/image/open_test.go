@@ -70,7 +70,7 @@ func TestChoice(t *testing.T) {
 	for _, arch := range []string{"amd64", "arm64"} {
 		small.arch = arch
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{
-			Add: small.build(t), Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: arch}},
+			Add: small.build(t), Platform: &v1.Platform{OS: "linux", Architecture: arch},
 		})
 	}
 	dir := filepath.Join(t.TempDir(), "layout")

@@ -101,7 +101,7 @@ func TestByName(t *testing.T) {
 func TestInventoryCountsCopies(t *testing.T) {
 	found := map[string]*Entry{}
 	for _, name := range []string{naming.BackupSecret("s", 1, 0), naming.BackupSecret("s", 1, 1), naming.BackupSecret("s", 2, 0)} {
-		addSecret(found, metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{naming.LabelCopySuffix: "s"}}})
+		addSecret(found, metav1.PartialObjectMetadata{Name: name, Labels: map[string]string{naming.LabelCopySuffix: "s"}})
 	}
 	if got := len(found["/s"].Copies); got != 2 {
 		t.Errorf("%d copies, want 2", got)
@@ -114,10 +114,9 @@ func TestOnlyTheNewestCopyNamesTheCluster(t *testing.T) {
 	o := naming.Object{Kind: naming.Machine, Namespace: "ns", Name: "a"}
 	client := fake.NewSimpleClientset()
 	for serial, cluster := range []string{"old", "new", "old"} {
-		_, err := client.CoreV1().Secrets("ns").Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{
+		_, err := client.CoreV1().Secrets("ns").Create(t.Context(), &corev1.Secret{
 			Name: naming.BackupSecret(naming.Suffix(o), uint64(serial), 0), CreationTimestamp: metav1.Unix(int64(1+serial%2), 0),
-			Labels: map[string]string{naming.LabelManaged: "true", naming.LabelCopySuffix: naming.Suffix(o), naming.LabelCluster: cluster},
-		}}, metav1.CreateOptions{})
+			Labels: map[string]string{naming.LabelManaged: "true", naming.LabelCopySuffix: naming.Suffix(o), naming.LabelCluster: cluster}}, metav1.CreateOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 func TestCommandKeepsScopeAndGuards(t *testing.T) {
-	old := launch.Run{Job: naming.Job{Op: naming.Apply}, Approval: `{"GuardDeletes":true,"ExpectPlan":"p3:1"}`, Scope: &naming.Scope{Targets: []string{"a.b[0]"}}}
+	old := launch.Run{Op: naming.Apply, Approval: `{"GuardDeletes":true,"ExpectPlan":"p3:1"}`, Scope: &naming.Scope{Targets: []string{"a.b[0]"}}}
 	destroy := Command{Op: naming.Destroy, Flags: []Flag{{Name: "deadline", Value: "10m"}}}.Approving("p3:1")
 	for want, c := range map[string]Command{
 		"apply prod --image IMAGE -f ROOT --target 'a.b[0]' --guard-deletes --approve p3:1 OTHER_FLAGS": Of(old, Decode("damaged", nil)),

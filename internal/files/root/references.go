@@ -48,11 +48,11 @@ type Pattern struct {
 }
 
 func patternOf(base, path string) Pattern {
-	wild := strings.Index(path, unknownMark)
-	if wild < 0 {
+	before, _, ok := strings.Cut(path, unknownMark)
+	if !ok {
 		return Pattern{Dir: filepath.Join(base, path)}
 	}
-	start := strings.LastIndexByte(path[:wild], '/') + 1
+	start := strings.LastIndexByte(before, '/') + 1
 	glob, _, deep := strings.Cut(path[start:], "**")
 	if deep {
 		glob = glob[:strings.LastIndexByte(glob, '/')+1]

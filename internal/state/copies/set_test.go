@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/captf/captf-runner/internal/kube/secret"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -16,9 +14,8 @@ import (
 const suffix = "0123456789abcdef-m"
 
 func part(n int, digest, parts string) secret.Secret {
-	return secret.Secret{ObjectMeta: metav1.ObjectMeta{
-		Name: naming.BackupSecret(suffix, 7, n), Annotations: map[string]string{naming.AnnotationDigest: digest, naming.AnnotationParts: parts},
-	}}
+	return secret.Secret{
+		Name: naming.BackupSecret(suffix, 7, n), Annotations: map[string]string{naming.AnnotationDigest: digest, naming.AnnotationParts: parts}}
 }
 
 func TestComplete(t *testing.T) {

@@ -163,13 +163,11 @@ func (s Store) storePart(ctx context.Context, part *secret.Secret) (there *secre
 func (c copied) secret(part int) *secret.Secret {
 	immutable := true
 	stored := &secret.Secret{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: naming.Part(c.set.Name, part), Labels: c.labels,
-			Annotations: map[string]string{
-				naming.AnnotationSerial: strconv.FormatUint(c.set.Serial, 10), naming.AnnotationLineage: c.set.Lineage,
-				naming.AnnotationDigest: c.set.Digest, naming.AnnotationParts: strconv.Itoa(c.set.Parts),
-				naming.AnnotationBackedUpAt: c.set.Time.Format(time.RFC3339Nano),
-			},
+		Name: naming.Part(c.set.Name, part), Labels: c.labels,
+		Annotations: map[string]string{
+			naming.AnnotationSerial: strconv.FormatUint(c.set.Serial, 10), naming.AnnotationLineage: c.set.Lineage,
+			naming.AnnotationDigest: c.set.Digest, naming.AnnotationParts: strconv.Itoa(c.set.Parts),
+			naming.AnnotationBackedUpAt: c.set.Time.Format(time.RFC3339Nano),
 		},
 		Immutable: &immutable,
 		Data:      map[string][]byte{state.DataKey: c.data[part]},

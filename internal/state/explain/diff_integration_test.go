@@ -55,19 +55,19 @@ func checkChanges(t *testing.T, w workdir, d *Difference) {
 	second := Reference{Address: `probe_file.second["a"]`, Mode: "managed", Provider: "example.test/captf/probe.other"}
 	data := Reference{Address: "terraform_data.renamed", Mode: "managed", Provider: "terraform.io/builtin/terraform"}
 	want := []Change{
-		{Reference: second, Attributes: []Value{{Path: "content", Action: Changed, Before: ptr(`"one"`), After: ptr(`"two"`)}}},
+		{Reference: second, Attributes: []Value{{Path: "content", Action: Changed, Before: new(`"one"`), After: new(`"two"`)}}},
 		{Reference: data, Attributes: []Value{
 			{Path: "input.closed", Action: Changed, Sensitive: true},
-			{Path: "input.motd", Action: Changed, Before: ptr(`"login (sensitive)"`), After: ptr(`"logout (sensitive)"`)},
-			{Path: "output.closed", Action: Changed, Before: ptr(`"(sensitive)"`), After: ptr(`"(sensitive)"`)},
-			{Path: "output.motd", Action: Changed, Before: ptr(`"login (sensitive)"`), After: ptr(`"logout (sensitive)"`)},
+			{Path: "input.motd", Action: Changed, Before: new(`"login (sensitive)"`), After: new(`"logout (sensitive)"`)},
+			{Path: "output.closed", Action: Changed, Before: new(`"(sensitive)"`), After: new(`"(sensitive)"`)},
+			{Path: "output.motd", Action: Changed, Before: new(`"login (sensitive)"`), After: new(`"logout (sensitive)"`)},
 		}},
 	}
 	ofRoot := cmpopts.IgnoreSliceElements(func(c Change) bool { return strings.HasPrefix(c.Address, "module.") })
 	if diff := cmp.Diff(want, d.Changed, ofRoot, ids); diff != "" {
 		t.Errorf("changed by %s (-want +got):\n%s", w.runtime.Name, diff)
 	}
-	outputs := []Value{{Path: "open", Action: Removed, Before: ptr(`"one"`)}, {Path: "opened", Action: Added, After: ptr(`"two"`)}}
+	outputs := []Value{{Path: "open", Action: Removed, Before: new(`"one"`)}, {Path: "opened", Action: Added, After: new(`"two"`)}}
 	if diff := cmp.Diff(outputs, d.Outputs); diff != "" {
 		t.Errorf("outputs (-want +got):\n%s", diff)
 	}

@@ -29,7 +29,8 @@ func diff(t *testing.T, before, after string) *Difference {
 	return d
 }
 
-func ptr(s string) *string { return &s }
+//go:fix inline
+func ptr(s string) *string { return new(s) }
 
 // document returns a small state.
 func document(serial, lineage, resources, outputs string) string {

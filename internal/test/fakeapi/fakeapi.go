@@ -102,7 +102,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	if code != 0 {
-		status := metav1.Status{TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}, Status: metav1.StatusFailure, Code: int32(code), Message: cmp.Or(message, http.StatusText(code))}
+		status := metav1.Status{Kind: "Status", APIVersion: "v1", Status: metav1.StatusFailure, Code: int32(code), Message: cmp.Or(message, http.StatusText(code))}
 		if code == http.StatusConflict && r.Method == http.MethodPost {
 			status.Reason = metav1.StatusReasonAlreadyExists
 		}

@@ -102,7 +102,7 @@ func (k Kubelet) Expire(ctx context.Context, name string) error {
 func (k Kubelet) startPod(ctx context.Context, job *batchv1.Job) (*corev1.Pod, error) {
 	labels := map[string]string{batchv1.JobNameLabel: job.Name, batchv1.ControllerUidLabel: string(job.UID)}
 	maps.Copy(labels, job.Spec.Template.Labels)
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: job.Name + "-x1y2z", Labels: labels}, Spec: job.Spec.Template.Spec}
+	pod := &corev1.Pod{Name: job.Name + "-x1y2z", Labels: labels, Spec: job.Spec.Template.Spec}
 	pod.Spec.NodeName = k.Node
 	pods := k.Client.CoreV1().Pods(job.Namespace)
 	made, err := pods.Create(ctx, pod, metav1.CreateOptions{})
@@ -191,8 +191,8 @@ func (k Kubelet) WriteState(ctx context.Context, serial int, outputs string) err
 	}
 	suffix := naming.Suffix(k.Object)
 	secret := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: naming.StateSecret(suffix, 0), Labels: naming.BackendSelector(suffix, owned)},
-		Data:       map[string][]byte{"tfstate": tfstate.Compress(state)},
+		Name: naming.StateSecret(suffix, 0), Labels: naming.BackendSelector(suffix, owned),
+		Data: map[string][]byte{"tfstate": tfstate.Compress(state)},
 	}
 	secrets := k.Client.CoreV1().Secrets(k.Object.Namespace)
 	_, err = secrets.Create(ctx, secret, metav1.CreateOptions{})
@@ -216,7 +216,7 @@ func (k Kubelet) Lock(ctx context.Context, id, who string) error {
 	name := naming.LockLease(naming.Suffix(k.Object))
 	l, err := leases.Get(ctx, name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
-		l, err = leases.Create(ctx, &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+		l, err = leases.Create(ctx, &coordinationv1.Lease{Name: name}, metav1.CreateOptions{})
 	}
 	if err != nil {
 		return err

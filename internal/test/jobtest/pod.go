@@ -17,9 +17,8 @@ import (
 // local process. It writes the volumes below dir. It returns the container's arguments, with the mount paths moved
 // below dir, and its environment.
 func Mount(ctx context.Context, client kubernetes.Interface, job *batchv1.Job, dir string) (args, env []string, err error) {
-	return MountPod(ctx, client, &corev1.Pod{Spec: job.Spec.Template.Spec, ObjectMeta: metav1.ObjectMeta{
-		Namespace: job.Namespace, Name: job.Name + "-x1y2z", UID: "pod-of-" + job.UID, Labels: map[string]string{batchv1.ControllerUidLabel: string(job.UID)},
-	}}, dir)
+	return MountPod(ctx, client, &corev1.Pod{Spec: job.Spec.Template.Spec,
+		Namespace: job.Namespace, Name: job.Name + "-x1y2z", UID: "pod-of-" + job.UID, Labels: map[string]string{batchv1.ControllerUidLabel: string(job.UID)}}, dir)
 }
 
 // MountPod is [Mount] for a pod that exists.

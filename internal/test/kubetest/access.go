@@ -41,7 +41,7 @@ func (s *Server) Namespace(tb testing.TB) string {
 	if err != nil {
 		tb.Fatalf("make a namespace: %v", err)
 	}
-	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: JobAccount}}
+	account := &corev1.ServiceAccount{Name: JobAccount}
 	if _, err := s.client.CoreV1().ServiceAccounts(made.Name).Create(tb.Context(), account, metav1.CreateOptions{}); err != nil {
 		tb.Fatalf("make the ServiceAccount of Jobs: %v", err)
 	}

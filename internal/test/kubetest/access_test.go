@@ -93,7 +93,7 @@ func TestAwaitRule(t *testing.T) {
 	go func() {
 		time.Sleep(10 * poll)
 		granting.Store(true)
-		role := &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Name: account}, Rules: rules}
+		role := &rbacv1.Role{Name: account, Rules: rules}
 		_, err := s.client.RbacV1().Roles(namespace).Update(t.Context(), role, metav1.UpdateOptions{})
 		granted <- err
 	}()
@@ -132,7 +132,7 @@ func TestServiceAccountDir(t *testing.T) {
 	config := &rest.Config{
 		Host:            s.Config().Host,
 		BearerTokenFile: filepath.Join(dir, "token"),
-		TLSClientConfig: rest.TLSClientConfig{CAFile: filepath.Join(dir, "ca.crt")},
+		CAFile:          filepath.Join(dir, "ca.crt"),
 	}
 	client, err := kubernetes.NewForConfig(config)
 	if err != nil {

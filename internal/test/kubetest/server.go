@@ -105,9 +105,9 @@ func (s *Server) stop() {
 // Config returns a new client configuration for a cluster admin, without rate limits.
 func (s *Server) Config() *rest.Config {
 	return &rest.Config{
-		Host:            s.url(),
-		TLSClientConfig: rest.TLSClientConfig{CAData: s.pki.ca, CertData: s.pki.admin, KeyData: s.pki.adminKey},
-		QPS:             -1,
+		Host:   s.url(),
+		CAData: s.pki.ca, CertData: s.pki.admin, KeyData: s.pki.adminKey,
+		QPS: -1,
 	}
 }
 

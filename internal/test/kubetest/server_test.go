@@ -38,7 +38,7 @@ func TestOutage(t *testing.T) {
 
 func outage(t *testing.T, s *Server) {
 	secrets := s.Clientset().CoreV1().Secrets(s.Namespace(t))
-	want := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "kept"}, Data: map[string][]byte{"key": []byte("value")}}
+	want := &corev1.Secret{Name: "kept", Data: map[string][]byte{"key": []byte("value")}}
 	want, err := secrets.Create(t.Context(), want, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)

@@ -181,9 +181,8 @@ func (c *Cluster) PutChunk(tb testing.TB, name string, data []byte) {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{
-		Name: name, Labels: naming.BackendSelector(c.Suffix, own), Annotations: map[string]string{"encoding": "gzip"},
-	}}
+	secret := &corev1.Secret{
+		Name: name, Labels: naming.BackendSelector(c.Suffix, own), Annotations: map[string]string{"encoding": "gzip"}}
 	if data != nil {
 		secret.Data = map[string][]byte{"tfstate": data}
 	}

@@ -61,7 +61,7 @@ func dependOnSources(root, pkg string) error {
 	if err != nil {
 		return fmt.Errorf("list the sources of %s: %w", pkg, err)
 	}
-	for _, dir := range strings.Fields(string(out)) {
+	for dir := range strings.FieldsSeq(string(out)) {
 		if _, err := os.ReadDir(dir); err != nil {
 			return err
 		}

@@ -68,7 +68,7 @@ func testRelayed(t *testing.T, b *kubernetes.Backend, secrets typedv1.SecretInte
 		t.Errorf("for a runtime without chunks: %v", err)
 	}
 
-	_, err := secrets.Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: second}, Data: map[string][]byte{state.DataKey: []byte("of x-part-1")}}, metav1.CreateOptions{})
+	_, err := secrets.Create(ctx, &corev1.Secret{Name: second, Data: map[string][]byte{state.DataKey: []byte("of x-part-1")}}, metav1.CreateOptions{})
 	must(err)
 	_, err = relayed.Load(ctx)
 	must(err)

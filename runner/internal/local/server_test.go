@@ -23,7 +23,7 @@ import (
 // TestLocalStateCannotBeWritten has the directory of one state on a read-only file system, while
 // the directory of all states is writable.
 func TestLocalStateCannotBeWritten(t *testing.T) {
-	l := Home{Home: home.Home{Dir: t.TempDir(), Name: "a/vpc"}}
+	l := Home{Dir: t.TempDir(), Name: "a/vpc"}
 	states := filepath.Join(l.Dir, "state")
 	if err := os.Mkdir(states, 0o700); err != nil {
 		t.Fatal(err)

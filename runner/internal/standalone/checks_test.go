@@ -17,7 +17,7 @@ import (
 )
 
 func (s stack) giveToLauncher() {
-	s.Put("secrets", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: naming.AppliedSecret(s.suffix), Annotations: map[string]string{rootslot.Annotation: `{"byHand":true}`}}})
+	s.Put("secrets", fakeapi.Object{Name: naming.AppliedSecret(s.suffix), Annotations: map[string]string{rootslot.Annotation: `{"byHand":true}`}})
 }
 
 func (s stack) giveToController() {
@@ -56,7 +56,7 @@ func TestRefusedRunChangesNothing(t *testing.T) {
 		"lost, and read": {prepare: func(s stack) { s.loseState(); s.putReadersState() }, reason: result.ReasonStateDamaged, isRecorded: true},
 		"with a twin":    {prepare: stack.addTwin, isRecorded: true},
 		"with a namesake": {reason: result.ReasonUsage, prepare: func(s stack) {
-			s.Put("secrets", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: "other", Labels: naming.StateSelector("prod")}})
+			s.Put("secrets", fakeapi.Object{Name: "other", Labels: naming.StateSelector("prod")})
 		}},
 		"unread":    {reason: result.ReasonRBAC, prepare: func(s stack) { s.Fail("GET secrets/"+naming.AppliedSecret(s.suffix), http.StatusForbidden) }},
 		"no access": {reason: result.ReasonUsage, prepare: func(s stack) { s.place.Cluster = nil }},

@@ -16,9 +16,9 @@ import (
 func TestLaterRunsHaveTheIdentityOfTheApply(t *testing.T) {
 	term := setUp(t)
 	core := term.client.CoreV1()
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "cloud"}, StringData: map[string]string{"TF_VAR_region": "north"}}
+	secret := &corev1.Secret{Name: "cloud", StringData: map[string]string{"TF_VAR_region": "north"}}
 	_, errSecret := core.Secrets(term.namespace).Create(t.Context(), secret, metav1.CreateOptions{})
-	_, errAccount := core.ServiceAccounts(term.namespace).Create(t.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "deployer"}}, metav1.CreateOptions{})
+	_, errAccount := core.ServiceAccounts(term.namespace).Create(t.Context(), &corev1.ServiceAccount{Name: "deployer"}, metav1.CreateOptions{})
 	if err := errors.Join(errSecret, errAccount); err != nil {
 		t.Fatal(err)
 	}

@@ -203,7 +203,7 @@ func TestOnlyTheCancelOfARunningApplyEndsItsWait(t *testing.T) {
 	name := approval.SecretName(naming.Suffix(term.object))
 	cutOff := map[string]approval.Update{"t.awaited": {Stage: approval.Begun, Wait: approval.Awaited}, "t.other": {Stage: approval.Begun}}
 	data := map[string][]byte{approval.DataKey: approval.Encode(approval.Ledger{CutOff: cutOff})}
-	_, err := secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}, Data: data}, metav1.CreateOptions{})
+	_, err := secrets.Create(t.Context(), &corev1.Secret{Name: name, Data: data}, metav1.CreateOptions{})
 	term.ok(err)
 	for _, tt := range []struct {
 		op   string

@@ -218,7 +218,7 @@ func TestAttachToJobOfController(t *testing.T) {
 	if _, err := term.client.BatchV1().Jobs(term.namespace).Create(t.Context(), job, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	config := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: job.Name + "-config"}}
+	config := &corev1.Secret{Name: job.Name + "-config"}
 	if _, err := term.client.CoreV1().Secrets(term.namespace).Create(t.Context(), config, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -308,8 +308,8 @@ func TestJobIsDeletedWithoutItsPod(t *testing.T) {
 	ended := term.begin(term.args("apply", "--lock-timeout", "0")...)
 	job := term.job()
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: job + "-x1y2z", Labels: map[string]string{batchv1.JobNameLabel: job}},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "runner", Image: "module"}}},
+		Name: job + "-x1y2z", Labels: map[string]string{batchv1.JobNameLabel: job},
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "runner", Image: "module"}}},
 	}
 	pods := term.client.CoreV1().Pods(term.namespace)
 	made, err := pods.Create(t.Context(), pod, metav1.CreateOptions{})
@@ -348,7 +348,7 @@ func TestQuota(t *testing.T) {
 	term := setUp(t)
 	quotas := term.client.CoreV1().ResourceQuotas(term.namespace)
 	none := corev1.ResourceList{"count/jobs.batch": resource.MustParse("0")}
-	quota, err := quotas.Create(t.Context(), &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Name: "q"}, Spec: corev1.ResourceQuotaSpec{Hard: none}}, metav1.CreateOptions{})
+	quota, err := quotas.Create(t.Context(), &corev1.ResourceQuota{Name: "q", Spec: corev1.ResourceQuotaSpec{Hard: none}}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -359,7 +359,7 @@ func TestQuota(t *testing.T) {
 	// The admission plugin learns about the quota through a watch. Dry runs show when it has.
 	term.await("quota", func() bool {
 		_, err := term.client.BatchV1().Jobs(term.namespace).Create(t.Context(), &batchv1.Job{
-			ObjectMeta: metav1.ObjectMeta{GenerateName: "x-"}, Spec: batchv1.JobSpec{Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{
+			GenerateName: "x-", Spec: batchv1.JobSpec{Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{
 				RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{Name: "x", Image: "x"}},
 			}}},
 		}, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
@@ -406,8 +406,8 @@ func TestInterrupt(t *testing.T) {
 			job := term.job()
 			term.awaitText("job " + job + " is created")
 			pod := &corev1.Pod{
-				ObjectMeta: metav1.ObjectMeta{Name: job + "-x1y2z", Labels: map[string]string{batchv1.JobNameLabel: job}},
-				Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "runner", Image: "module"}}},
+				Name: job + "-x1y2z", Labels: map[string]string{batchv1.JobNameLabel: job},
+				Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "runner", Image: "module"}}},
 			}
 			pods := term.client.CoreV1().Pods(term.namespace)
 			if _, err := pods.Create(t.Context(), pod, metav1.CreateOptions{}); err != nil {

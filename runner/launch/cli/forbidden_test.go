@@ -18,7 +18,7 @@ func (t *terminal) setQuota(name corev1.ResourceName, hard, used string) {
 	t.Helper()
 	quotas := t.client.CoreV1().ResourceQuotas(t.namespace)
 	limits := corev1.ResourceList{name: resource.MustParse(hard)}
-	quota, err := quotas.Create(t.Context(), &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Name: "q"}, Spec: corev1.ResourceQuotaSpec{Hard: limits}}, metav1.CreateOptions{})
+	quota, err := quotas.Create(t.Context(), &corev1.ResourceQuota{Name: "q", Spec: corev1.ResourceQuotaSpec{Hard: limits}}, metav1.CreateOptions{})
 	t.ok(err)
 	quota.Status = corev1.ResourceQuotaStatus{Hard: limits, Used: corev1.ResourceList{name: resource.MustParse(used)}}
 	_, err = quotas.UpdateStatus(t.Context(), quota, metav1.UpdateOptions{})
@@ -30,7 +30,7 @@ func (t *terminal) setQuota(name corev1.ResourceName, hard, used string) {
 func (t *terminal) isStoppedOnceRefused(after time.Duration) bool {
 	t.Helper()
 	job := t.jobNamed(t.job())
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: job.Name}, Spec: job.Spec.Template.Spec}
+	pod := &corev1.Pod{Name: job.Name, Spec: job.Spec.Template.Spec}
 	var refusal error
 	t.await("refusal", func() bool {
 		_, refusal = t.client.CoreV1().Pods(t.namespace).Create(t.Context(), pod, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
@@ -38,7 +38,7 @@ func (t *terminal) isStoppedOnceRefused(after time.Duration) bool {
 	})
 	at := metav1.NewTime(time.Now().Add(after))
 	_, err := t.client.CoreV1().Events(t.namespace).Create(t.Context(), &corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{GenerateName: "e-"},
+		GenerateName:   "e-",
 		InvolvedObject: corev1.ObjectReference{Kind: "Job", Name: job.Name, UID: job.UID, Namespace: t.namespace},
 		Type:           corev1.EventTypeWarning, Reason: "FailedCreate", Message: "Error creating: " + refusal.Error(),
 		FirstTimestamp: at, LastTimestamp: at,
@@ -52,7 +52,7 @@ func TestJobIsStoppedIfWaitingCannotGetItAPod(t *testing.T) {
 	limitRange := func(term *terminal) {
 		limit := corev1.LimitRangeItem{Type: corev1.LimitTypeContainer, Max: corev1.ResourceList{"memory": resource.MustParse("1Gi")}}
 		_, err := term.client.CoreV1().LimitRanges(term.namespace).Create(term.Context(), &corev1.LimitRange{
-			ObjectMeta: metav1.ObjectMeta{Name: "range"}, Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{limit}},
+			Name: "range", Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{limit}},
 		}, metav1.CreateOptions{})
 		term.ok(err)
 	}

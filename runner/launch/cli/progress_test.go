@@ -4,6 +4,7 @@ package cli
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 
@@ -18,7 +19,7 @@ import (
 func (t *terminal) warn(job, reason, message string) {
 	t.Helper()
 	e := &corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{GenerateName: "e-"},
+		GenerateName:   "e-",
 		InvolvedObject: corev1.ObjectReference{Kind: "Job", Name: job, UID: t.jobNamed(job).UID, Namespace: t.namespace},
 		Type:           corev1.EventTypeWarning, Reason: reason, Message: message,
 	}
@@ -51,8 +52,8 @@ func TestRepeatedNewsAreToldOnce(t *testing.T) {
 	}
 	pods := term.client.CoreV1().Pods(term.namespace)
 	pod, err := pods.Create(t.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: job + "-x1y2z", Labels: podLabels(term.jobs()[0])},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "runner", Image: "module"}}},
+		Name: job + "-x1y2z", Labels: podLabels(term.jobs()[0]),
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "runner", Image: "module"}}},
 	}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -81,8 +82,6 @@ func TestRepeatedNewsAreToldOnce(t *testing.T) {
 // podLabels returns the labels that the Job controller gives a Job's pods.
 func podLabels(job batchv1.Job) map[string]string {
 	labels := map[string]string{batchv1.JobNameLabel: job.Name, batchv1.ControllerUidLabel: string(job.UID)}
-	for key, value := range job.Spec.Template.Labels {
-		labels[key] = value
-	}
+	maps.Copy(labels, job.Spec.Template.Labels)
 	return labels
 }

@@ -133,8 +133,8 @@ func TestSuccessorHasTheCommitAndTheProviders(t *testing.T) {
 	commit := strings.Repeat("c", 40)
 	record, _ := json.Marshal(handover.Facts{Commit: commit, Providers: map[string]string{"example.test/a/b": "1.2.3"}})
 	_, err := term.client.CoreV1().Secrets(term.namespace).Create(t.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: handover.SecretName(term.job()), OwnerReferences: term.mounted().OwnerReferences},
-		Data:       map[string][]byte{handover.DataKey: record},
+		Name: handover.SecretName(term.job()), OwnerReferences: term.mounted().OwnerReferences,
+		Data: map[string][]byte{handover.DataKey: record},
 	}, metav1.CreateOptions{})
 	term.ok(err)
 	term.evict()

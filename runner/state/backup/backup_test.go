@@ -321,9 +321,9 @@ func TestListOthers(t *testing.T) {
 	for _, name := range []string{
 		naming.BackupSecret("0123456789abcdef-m", 1, 0), naming.RescueSecret("0123456789abcdef-m", 1, 0), naming.RescueSecret(c.Suffix, 1, 0) + "-x",
 	} {
-		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{
+		secret := &corev1.Secret{Name: name, Labels: map[string]string{
 			naming.LabelRescue: "true", naming.LabelBackup: "true", naming.LabelCopySuffix: c.Suffix,
-		}}}
+		}}
 		if _, err := c.Secrets.Create(t.Context(), secret, metav1.CreateOptions{}); err != nil {
 			t.Fatal(err)
 		}

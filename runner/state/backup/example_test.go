@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 
 	"github.com/captf/captf-runner/runner/naming"
@@ -26,8 +25,8 @@ func ExampleStore_Take() {
 	z.Close()
 	// A controller makes its client from a rest.Config.
 	client := fake.NewClientset(&corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: naming.StateSecret(suffix, 0), Namespace: machine.Namespace, Labels: naming.StateSelector(suffix)},
-		Data:       map[string][]byte{state.DataKey: data.Bytes()},
+		Name: naming.StateSecret(suffix, 0), Namespace: machine.Namespace, Labels: naming.StateSelector(suffix),
+		Data: map[string][]byte{state.DataKey: data.Bytes()},
 	})
 	secrets := client.CoreV1().Secrets(machine.Namespace)
 	ctx, store := context.Background(), backup.Store{Secrets: secrets}

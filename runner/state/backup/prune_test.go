@@ -29,7 +29,7 @@ func TestPrune(t *testing.T) {
 	}
 	c.put(t, 2, "restored") // the newest, despite its low serial
 	names = append(names, c.take(t, true).Name)
-	rescue := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: naming.RescueSecret(c.Suffix, 1, 0), Labels: map[string]string{naming.LabelRescue: "true"}}}
+	rescue := &corev1.Secret{Name: naming.RescueSecret(c.Suffix, 1, 0), Labels: map[string]string{naming.LabelRescue: "true"}}
 	if _, err := c.Secrets.Create(t.Context(), rescue, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -61,13 +61,12 @@ func TestPrune(t *testing.T) {
 // incomplete creates only the second of two parts.
 func (c *cluster) incomplete(t *testing.T, serial uint64, at time.Time) {
 	t.Helper()
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{
+	secret := &corev1.Secret{
 		Name:   naming.BackupSecret(c.Suffix, serial, 1),
 		Labels: map[string]string{naming.LabelBackup: "true", naming.LabelCopySuffix: c.Suffix},
 		Annotations: map[string]string{
 			naming.AnnotationParts: "2", naming.AnnotationBackedUpAt: at.Format(time.RFC3339Nano), naming.AnnotationDigest: "00",
-		},
-	}}
+		}}
 	if _, err := c.Secrets.Create(t.Context(), secret, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}

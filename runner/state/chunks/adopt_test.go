@@ -259,9 +259,8 @@ func (c cluster) putLease(t *testing.T, holder, info string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{
-		Name: naming.LockLease(c.Suffix), Labels: naming.BackendSelector(c.Suffix, own), Annotations: map[string]string{"app.terraform.io/lock-info": info},
-	}}
+	lease := &coordinationv1.Lease{
+		Name: naming.LockLease(c.Suffix), Labels: naming.BackendSelector(c.Suffix, own), Annotations: map[string]string{"app.terraform.io/lock-info": info}}
 	if holder != "" {
 		lease.Spec.HolderIdentity = &holder
 	}

@@ -23,7 +23,7 @@ import (
 // lease creates a run lease or a cluster lease.
 func (c cluster) lease(t *testing.T, name, holder string) {
 	t.Helper()
-	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: coordinationv1.LeaseSpec{HolderIdentity: &holder}}
+	lease := &coordinationv1.Lease{Name: name, Spec: coordinationv1.LeaseSpec{HolderIdentity: &holder}}
 	if _, err := c.Leases.Create(t.Context(), lease, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}

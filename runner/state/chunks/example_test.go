@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/kubernetes/fake"
 
@@ -30,11 +29,9 @@ func exampleClient() kubernetes.Interface {
 	fmt.Fprint(z, doc)
 	z.Close()
 	return fake.NewClientset(&corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: naming.StateSecret(naming.Suffix(machine), 0), Namespace: machine.Namespace,
-			Labels: naming.BackendSelector(naming.Suffix(machine), labels),
-		},
-		Data: map[string][]byte{state.DataKey: data.Bytes()},
+		Name: naming.StateSecret(naming.Suffix(machine), 0), Namespace: machine.Namespace,
+		Labels: naming.BackendSelector(naming.Suffix(machine), labels),
+		Data:   map[string][]byte{state.DataKey: data.Bytes()},
 	})
 }
 

@@ -65,12 +65,13 @@ func mislabelled(wrong []Mislabelling) error {
 	if len(wrong) == 0 {
 		return nil
 	}
-	text := wrong[0].String() // the error itself names the first Secret
+	var text strings.Builder
+	text.WriteString(wrong[0].String()) // the error itself names the first Secret
 	for _, w := range wrong[1:] {
-		text += "; secret " + w.Secret + ": " + w.String()
+		text.WriteString("; secret " + w.Secret + ": " + w.String())
 	}
 	return &state.Error{Reason: state.Mislabelled, Secret: wrong[0].Secret, Err: fmt.Errorf(
-		"%s: a runtime would not find the state, and start with an empty one; set all of them", text)}
+		"%s: a runtime would not find the state, and start with an empty one; set all of them", text.String())}
 }
 
 // String describes what is wrong with the labels.

@@ -48,8 +48,8 @@ func (s Stack) setAside(ctx context.Context, set *chunks.Set) (kept []string, er
 		part, _ := naming.StatePart(naming.Suffix(s.Object), secret.Name)
 		name := naming.DamagedSecret(s.Suffix, version, part)
 		aside, err := s.Clients.Secrets.Create(ctx, &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{naming.LabelDamaged: s.Suffix}},
-			Immutable:  new(true), Data: secret.Data,
+			Name: name, Labels: map[string]string{naming.LabelDamaged: s.Suffix},
+			Immutable: new(true), Data: secret.Data,
 		}, metav1.CreateOptions{})
 		if apierrors.IsAlreadyExists(err) {
 			aside, err = s.Clients.Secrets.Get(ctx, name, metav1.GetOptions{})

@@ -15,7 +15,7 @@ import (
 
 func TestDoctorRemembersAnUnsavedStateUntilARestore(t *testing.T) {
 	run := func(op naming.Op, verdict launch.Verdict) launch.Run {
-		return launch.Run{Name: string(op), Job: naming.Job{Op: op}, Finished: true, Outcome: &launch.Outcome{Verdict: verdict}}
+		return launch.Run{Name: string(op), Op: op, Finished: true, Outcome: &launch.Outcome{Verdict: verdict}}
 	}
 	lost, plan := run(naming.Apply, launch.StateUnsaved), run(naming.Plan, launch.Succeeded)
 	for _, c := range []struct {
@@ -41,7 +41,7 @@ func TestDoctorRemembersAnUnsavedStateUntilARestore(t *testing.T) {
 func TestDeclinedPlanIsNoProblem(t *testing.T) {
 	for reason, want := range map[result.Reason]bool{"": true, result.ReasonDeclined: false} {
 		blocked := &launch.Outcome{Verdict: launch.Blocked, Result: &result.Result{Error: &result.Error{Kind: result.KindBlocked, Reason: reason}}}
-		findings := Observed{Runs: []launch.Run{{Job: naming.Job{Op: naming.Apply}, Finished: true, Booked: true, Outcome: blocked}}}.ofJobs()
+		findings := Observed{Runs: []launch.Run{{Op: naming.Apply, Finished: true, Booked: true, Outcome: blocked}}}.ofJobs()
 		if got := slices.ContainsFunc(findings, func(f Finding) bool { return f.Level == Problem }); got != want {
 			t.Errorf("with the reason %q: %v", reason, findings)
 		}
@@ -50,7 +50,7 @@ func TestDeclinedPlanIsNoProblem(t *testing.T) {
 
 func TestDoctorNotesDriftAndAnOpenPlan(t *testing.T) {
 	run := func(op naming.Op, verdict launch.Verdict, res result.Result) launch.Run {
-		return launch.Run{Name: string(op), Job: naming.Job{Op: op}, Finished: true, Outcome: &launch.Outcome{Verdict: verdict, Result: &res}}
+		return launch.Run{Name: string(op), Op: op, Finished: true, Outcome: &launch.Outcome{Verdict: verdict, Result: &res}}
 	}
 	drift := run(naming.Drift, launch.Succeeded, result.Result{Drift: &result.Drift{Detected: true, Update: 1}})
 	noDrift := run(naming.Drift, launch.Succeeded, result.Result{Drift: &result.Drift{}})

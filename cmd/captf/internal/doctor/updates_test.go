@@ -11,7 +11,7 @@ import (
 )
 
 func TestNamesAwaitedAndDoubtfulUpdates(t *testing.T) {
-	launched := launch.Run{Name: "job", Job: naming.Job{Op: naming.Apply}}
+	launched := launch.Run{Name: "job", Op: naming.Apply}
 	managed := launched
 	managed.Owner.UID = "controller"
 	for name, tt := range map[string]struct {

@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
@@ -23,10 +22,9 @@ func TestOwnerWithALongNameKeepsItsState(t *testing.T) {
 		"a Job":     {State: &chunks.Set{}, jobOwners: owned.OwnerReferences},
 	} {
 		for origin, want := range map[string]bool{"here": true, "elsewhere": false} {
-			r := Request{Stack: byhand.Stack{
+			r := Request{
 				Object: naming.Object{Kind: naming.Machine, Namespace: "here", Name: label},
-				Suffix: naming.Suffix(naming.Object{Kind: naming.Machine, Namespace: origin, Name: name}),
-			}}
+				Suffix: naming.Suffix(naming.Object{Kind: naming.Machine, Namespace: origin, Name: name})}
 			err := r.refusal(p)
 			if isOwned := err != nil && strings.Contains(err.Error(), name+" owns"); isOwned != want {
 				t.Errorf("an owner of %s, with a state from %s: %v", what, origin, err)

@@ -43,7 +43,7 @@ func InPod(ctx context.Context, api typedv1.CoreV1Interface, job *batchv1.Job, o
 	// state's lock.
 	meta := metav1.ObjectMeta{Name: "debug-" + job.Name, Namespace: job.Namespace, Labels: maps.Clone(r.pod.Labels), Annotations: maps.Clone(r.pod.Annotations)}
 	maps.DeleteFunc(meta.Labels, func(key, _ string) bool { return r.findsPodsBy(key) })
-	w := &Waiting{Replay: r, Pod: &corev1.Pod{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}, ObjectMeta: meta, Spec: *r.pod.Spec.DeepCopy()}}
+	w := &Waiting{Replay: r, Pod: &corev1.Pod{APIVersion: "v1", Kind: "Pod", ObjectMeta: meta, Spec: *r.pod.Spec.DeepCopy()}}
 	spec := &w.Pod.Spec
 	spec.RestartPolicy, spec.ActiveDeadlineSeconds = corev1.RestartPolicyNever, new(int64(waitSeconds))
 	spec.TerminationGracePeriodSeconds, spec.ReadinessGates = nil, nil

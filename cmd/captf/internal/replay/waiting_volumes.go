@@ -85,7 +85,7 @@ func (w *Waiting) chooseMounts() error {
 
 func (w *Waiting) addEmptyDir(name, at string) corev1.VolumeMount {
 	spec, mount := &w.Pod.Spec, corev1.VolumeMount{Name: name, MountPath: at}
-	spec.Volumes = append(spec.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
+	spec.Volumes = append(spec.Volumes, corev1.Volume{Name: name, EmptyDir: &corev1.EmptyDirVolumeSource{}})
 	spec.Containers[0].VolumeMounts = append(spec.Containers[0].VolumeMounts, mount)
 	return mount
 }

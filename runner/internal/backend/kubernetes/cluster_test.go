@@ -96,7 +96,7 @@ func (c cluster) putSecret(meta metav1.ObjectMeta) {
 
 // lockAs gives the lock to this ID, or frees it.
 func (c cluster) lockAs(id string) {
-	c.Put("leases", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: c.lease}, Spec: fmt.Appendf(nil, `{"holderIdentity": %q}`, id)})
+	c.Put("leases", fakeapi.Object{Name: c.lease, Spec: fmt.Appendf(nil, `{"holderIdentity": %q}`, id)})
 }
 
 // backUp stores a state and its backup, and returns the backup's key.

@@ -179,7 +179,7 @@ func TestOnlyTheNamedLockIsReleasedOrTakenOver(t *testing.T) {
 
 func TestOnlyTheServersAnswerShowsThatAPodIsGone(t *testing.T) {
 	c := newCluster(t)
-	c.Put("pods", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: "living"}, Status: []byte(`{"phase": "Running"}`)})
+	c.Put("pods", fakeapi.Object{Name: "living", Status: []byte(`{"phase": "Running"}`)})
 	for name, want := range map[string]lock.PodPhase{"living": lock.PodRunning, "gone": lock.PodNotFound} {
 		if got, err := c.Phase(t.Context(), name); got != want || err != nil {
 			t.Errorf("pod %s: %q, %v", name, got, err)

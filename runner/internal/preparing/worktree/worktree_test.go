@@ -46,7 +46,7 @@ func TestWorktree(t *testing.T) {
 				}
 				defer os.RemoveAll(dir)
 				files := map[string]string{}
-				for _, name := range strings.Fields("main.tf .terraform.lock.hcl terraform.tfstate .terraform/x file dir/file ../app/file ../common ../.captf/x ../../other/terraform.tfstate") {
+				for name := range strings.FieldsSeq("main.tf .terraform.lock.hcl terraform.tfstate .terraform/x file dir/file ../app/file ../common ../.captf/x ../../other/terraform.tfstate") {
 					files["live/vpc/"+name] = "old"
 				}
 				files["live/vpc/build.sh"] = "cp -r ../app pkg"

@@ -52,11 +52,10 @@ func decode(payload []byte) (revision, error) {
 	if json.Unmarshal(unpack(payload), &doc) != nil {
 		return revision{}, errFormat
 	}
-	r := revision{HelmRelease: provider.HelmRelease{
+	r := revision{
 		Name: doc.Name, Namespace: doc.Namespace, Revision: doc.Version, Status: doc.Info.Status,
 		Chart: doc.Chart.Metadata.Name, Version: doc.Chart.Metadata.Version,
-		FirstDeployed: doc.Info.FirstDeployed.Unix(), LastDeployed: doc.Info.LastDeployed.Unix(),
-	}}
+		FirstDeployed: doc.Info.FirstDeployed.Unix(), LastDeployed: doc.Info.LastDeployed.Unix()}
 	r.holdsData = dataKind().MatchString(doc.Manifest)
 	for _, hook := range doc.Hooks {
 		r.hooks = append(r.hooks, hook.Events...)

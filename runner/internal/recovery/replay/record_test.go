@@ -113,9 +113,9 @@ func TestRecordKubernetes(t *testing.T) {
 	server := kubetest.Start(t)
 	bindings := server.Clientset().RbacV1().ClusterRoleBindings()
 	_, err := bindings.Create(t.Context(), &rbacv1.ClusterRoleBinding{ // a manifest needs cluster-wide rights
-		ObjectMeta: metav1.ObjectMeta{Name: "studio"},
-		RoleRef:    rbacv1.RoleRef{Kind: "ClusterRole", Name: "cluster-admin"},
-		Subjects:   []rbacv1.Subject{{Kind: "Group", Name: "system:serviceaccounts"}},
+		Name:     "studio",
+		RoleRef:  rbacv1.RoleRef{Kind: "ClusterRole", Name: "cluster-admin"},
+		Subjects: []rbacv1.Subject{{Kind: "Group", Name: "system:serviceaccounts"}},
 	}, metav1.CreateOptions{})
 	must(t, err)
 	s := newStudio(t, "kubernetes", "terraform", tools.Providers(t), namespacedAccess(t, server))

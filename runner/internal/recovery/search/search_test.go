@@ -9,7 +9,7 @@ import (
 )
 
 func create(kind string, planned object.Attributes) Create {
-	c := Create{Change: object.Change{Address: kind + ".a", Type: kind, After: planned, Configured: map[string]bool{}}}
+	c := Create{Address: kind + ".a", Type: kind, After: planned, Configured: map[string]bool{}}
 	for path := range planned {
 		c.Configured[strings.Split(path, ".")[0]] = true
 	}

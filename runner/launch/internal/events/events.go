@@ -48,7 +48,7 @@ func (s Sender) Send(ctx context.Context, key string, e event.Event) error {
 	sum := sha256.Sum256([]byte(strings.Join([]string{s.Object.String(), string(s.About.UID), string(e.Reason), key}, "\x00")))
 	name := "captf-" + strings.ToLower(string(e.Reason)) + "-" + hex.EncodeToString(sum[:8])
 	_, err := s.Client.Create(ctx, &corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{Name: name, Namespace: s.Object.Namespace},
+		Name: name, Namespace: s.Object.Namespace,
 		InvolvedObject: s.About, Type: e.Type, Reason: string(e.Reason), Message: e.Message,
 		Source: corev1.EventSource{Component: component}, ReportingController: component, ReportingInstance: component,
 		FirstTimestamp: now, LastTimestamp: now, Count: 1,

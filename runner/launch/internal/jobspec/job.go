@@ -45,7 +45,7 @@ type Spec struct {
 // Job returns the Job. It has one pod, which is never restarted.
 func (s Spec) Job() *batchv1.Job {
 	return &batchv1.Job{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "batch/v1", Kind: "Job"},
+		APIVersion: "batch/v1", Kind: "Job",
 		ObjectMeta: s.Meta,
 		Spec: batchv1.JobSpec{
 			BackoffLimit:          new(int32(0)),

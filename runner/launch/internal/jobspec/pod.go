@@ -121,7 +121,7 @@ func (s Spec) volumes() []corev1.Volume {
 		key := corev1.SecretVolumeSource{
 			SecretName: s.PlanKey, DefaultMode: new(int32(0o440)), Items: []corev1.KeyToPath{{Key: KeyFile, Path: KeyFile}},
 		}
-		volumes = append(volumes, corev1.Volume{Name: "key", VolumeSource: corev1.VolumeSource{Secret: &key}})
+		volumes = append(volumes, corev1.Volume{Name: "key", Secret: &key})
 	}
 	if s.ProviderCache != "" {
 		source := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: s.ProviderCache}}
@@ -145,7 +145,7 @@ func (s Spec) config() corev1.VolumeSource {
 }
 
 func secretFile(name string, items ...corev1.KeyToPath) corev1.VolumeProjection {
-	return corev1.VolumeProjection{Secret: &corev1.SecretProjection{LocalObjectReference: corev1.LocalObjectReference{Name: name}, Items: items}}
+	return corev1.VolumeProjection{Secret: &corev1.SecretProjection{Name: name, Items: items}}
 }
 
 const (
@@ -164,7 +164,7 @@ func AddTemp(job *batchv1.Job, needed ...string) {
 		return
 	}
 	runner.VolumeMounts = append(runner.VolumeMounts, corev1.VolumeMount{Name: tempVolume, MountPath: tempPath})
-	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: tempVolume, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
+	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: tempVolume, EmptyDir: &corev1.EmptyDirVolumeSource{}})
 }
 
 // AddPodIdentity gives the runner its pod's UID, name and namespace, so that it can refuse to run in a copy of the pod,

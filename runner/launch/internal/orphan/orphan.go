@@ -48,7 +48,7 @@ func (r *Registry) Ensure(ctx context.Context, leases lease.Leases, owner metav1
 	if known {
 		return nil
 	}
-	marker := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: Name(owner.UID), OwnerReferences: []metav1.OwnerReference{owner}}}
+	marker := &coordinationv1.Lease{Name: Name(owner.UID), OwnerReferences: []metav1.OwnerReference{owner}}
 	_, err := leases.Create(ctx, marker, metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("create lease %s: %w", marker.Name, err)

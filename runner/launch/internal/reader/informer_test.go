@@ -42,7 +42,7 @@ func watchConfigMaps(t *testing.T, lifetime time.Duration) *cluster {
 		changes: make(chan string, 10), next: make(chan func(context.Context) (watch.Interface, error), 1),
 	}
 	c.informer = &informer[*corev1.ConfigMap]{
-		Timing: Timing{Patience: time.Minute, Lifetime: lifetime}, client: clientOf(c.api), trim: func(*corev1.ConfigMap) {},
+		Patience: time.Minute, Lifetime: lifetime, client: clientOf(c.api), trim: func(*corev1.ConfigMap) {},
 		indexers: cache.Indexers{},
 		handler: cache.ResourceEventHandlerFuncs{
 			AddFunc:    func(item any) { c.changes <- "add " + item.(*corev1.ConfigMap).Name },
@@ -74,7 +74,7 @@ func (c *cluster) must(err error) {
 
 func (c *cluster) create(name string) {
 	c.Helper()
-	_, err := c.api.Create(c.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+	_, err := c.api.Create(c.Context(), &corev1.ConfigMap{Name: name}, metav1.CreateOptions{})
 	c.must(err)
 }
 

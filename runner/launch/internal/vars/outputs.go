@@ -66,7 +66,7 @@ func (c Clients) WriteOutputs(ctx context.Context, o Outputs) error {
 	suffix := naming.Suffix(o.Of)
 	switch {
 	case absent.Is(err):
-		have = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: o.Secret}}
+		have = &corev1.Secret{Name: o.Secret}
 	case err != nil:
 		return err
 	case have.Annotations[AnnotationOutputsOf] != suffix:

@@ -34,7 +34,7 @@ func TestAnErrorIsToldOnce(t *testing.T) {
 	}}
 	for log, last := range map[string]string{"": cause, "Error: " + cause + "\n" + runEnds + "\ncaptf-runner: apply: kubernetes backend: apply: exit 1 (provider): " + advice + "\n": advice} {
 		var screen strings.Builder
-		f := &follower{Env: Env{Screen: &display.Screen{Err: &screen, Captf: func() string { return "captf" }}}, log: &podLog{out: &screen}, request: &request.Request{Object: &request.Object{}}}
+		f := &follower{Screen: &display.Screen{Err: &screen, Captf: func() string { return "captf" }}, log: &podLog{out: &screen}, request: &request.Request{Object: &request.Object{}}}
 		f.log.copy(io.NopCloser(strings.NewReader(log)))
 		f.printEnd(failed)
 		f.log.close()

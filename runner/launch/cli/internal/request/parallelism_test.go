@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/kubernetes/fake"
 
@@ -16,9 +15,9 @@ import (
 
 func TestParallelismOfTheShellLiftsNoLimit(t *testing.T) {
 	client := fake.NewClientset(
-		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "infra"}},
-		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "infra", Name: "plain"}},
-		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "infra", Name: "limited"}, Data: map[string][]byte{"CAPTF_PARALLELISM": []byte("2")}},
+		&corev1.Namespace{Name: "infra"},
+		&corev1.Secret{Namespace: "infra", Name: "plain"},
+		&corev1.Secret{Namespace: "infra", Name: "limited", Data: map[string][]byte{"CAPTF_PARALLELISM": []byte("2")}},
 	)
 	for _, row := range []struct {
 		shell int

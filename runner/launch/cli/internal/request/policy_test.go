@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/kubernetes/fake"
 
@@ -54,9 +53,8 @@ func TestLaunchTakesThePolicyOfTheLastApply(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			client := fake.NewClientset()
 			if tt.stored != "" {
-				client = fake.NewClientset(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{
-					Namespace: "infra", Name: naming.AppliedSecret(naming.Suffix(stackNamed("old"))), Annotations: map[string]string{rootslot.Annotation: tt.stored},
-				}})
+				client = fake.NewClientset(&corev1.Secret{
+					Namespace: "infra", Name: naming.AppliedSecret(naming.Suffix(stackNamed("old"))), Annotations: map[string]string{rootslot.Annotation: tt.stored}})
 			}
 			words := strings.Fields(tt.command + " --image stock")
 			o, flags, said := NewOptions(naming.Op(words[0])), pflag.NewFlagSet("", pflag.ContinueOnError), ""

@@ -28,16 +28,15 @@ func storedState(stack string, oldNew ...string) *corev1.Secret {
 	suffix := naming.Suffix(stackNamed(stack))
 	labels, _ := naming.Labels(stackNamed(stack))
 	return &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: naming.StateSecret(suffix, 0), Namespace: "infra", Labels: naming.BackendSelector(suffix, labels)},
-		Data:       map[string][]byte{state.DataKey: tfstate.Compress([]byte(strings.NewReplacer(oldNew...).Replace(text)))},
+		Name: naming.StateSecret(suffix, 0), Namespace: "infra", Labels: naming.BackendSelector(suffix, labels),
+		Data: map[string][]byte{state.DataKey: tfstate.Compress([]byte(strings.NewReplacer(oldNew...).Replace(text)))},
 	}
 }
 
 func backupOfOld(mark, at string) *corev1.Secret {
-	return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{
+	return &corev1.Secret{
 		Name: "backup", Namespace: "infra", Labels: map[string]string{naming.LabelCopySuffix: naming.Suffix(stackNamed("old"))},
-		Annotations: map[string]string{copies.Forgotten: mark, copies.ForgottenAt: at}, CreationTimestamp: metav1.Unix(86400, 0),
-	}}
+		Annotations: map[string]string{copies.Forgotten: mark, copies.ForgottenAt: at}, CreationTimestamp: metav1.Unix(86400, 0)}
 }
 
 func TestOldNameOfARenamedStack(t *testing.T) {

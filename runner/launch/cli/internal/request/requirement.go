@@ -45,7 +45,7 @@ func (r *Request) CheckApproval(ctx context.Context, d launch.Desired) error {
 
 // unapproved returns [ErrUnapproved] with the command that makes the plan to approve.
 func (r *Request) unapproved(op naming.Op) error {
-	command := relaunch.Of(launch.Run{Job: naming.Job{Op: op}}, r.Command())
+	command := relaunch.Of(launch.Run{Op: op}, r.Command())
 	return fmt.Errorf("%w: answer on a terminal without --auto-approve, or give --approve with the hash that this prints: %s", ErrUnapproved, r.line(command.Plan()))
 }
 
