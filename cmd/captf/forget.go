@@ -76,7 +76,7 @@ func (a *app) forget(ctx context.Context, flags *forgetFlags, args []string) err
 	for _, line := range describeForgetting(name, present) {
 		a.note(line)
 	}
-	if err := a.consent(ctx, flags, r, "forget", "Forget this state?", "nothing was forgotten"); err != nil {
+	if err := a.consent(ctx, flags.yes, flags.command(r, "forget"), "Forget this state?", "nothing was forgotten"); err != nil {
 		return err
 	}
 	kept, err := r.Do(ctx, present)
@@ -90,17 +90,22 @@ func (a *app) forget(ctx context.Context, flags *forgetFlags, args []string) err
 	return err
 }
 
-// consent asks the question of a subcommand of captf state. Unless the user agrees, it returns an error that starts
-// with the text refused.
-func (a *app) consent(ctx context.Context, flags *forgetFlags, r forget.Request, subcommand, question, refused string) error {
-	if flags.yes {
+// command returns the command line of this subcommand of captf state, without --yes.
+func (f *forgetFlags) command(r forget.Request, subcommand string) string {
+	command := r.Captf + " state " + subcommand + " " + r.Target
+	if f.cluster != "" {
+		command += " --cluster-name " + shell.Quote(f.cluster)
+	}
+	return command
+}
+
+// consent asks the question of a command, unless that has --yes. Unless the user agrees, it returns an error that
+// starts with the text refused.
+func (a *app) consent(ctx context.Context, yes bool, command, question, refused string) error {
+	if yes {
 		return nil
 	}
 	if !cmdline.Keyboard(a.streams.In) {
-		command := r.Captf + " state " + subcommand + " " + r.Target
-		if flags.cluster != "" {
-			command += " --cluster-name " + shell.Quote(flags.cluster)
-		}
 		return fmt.Errorf("%s, because there is no terminal to ask on: to consent, run `%s --yes`", refused, command)
 	}
 	if !a.confirms(ctx, question+" Only yes is accepted: ") {

@@ -4,8 +4,12 @@ package main
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -199,4 +203,89 @@ func TestPurgeStopsAtWhatHasChanged(t *testing.T) {
 		t.Error("it has not noticed the new run")
 	}
 	wantEverything(t, c, before)
+}
+
+// withHiddenState returns a forgotten stack whose last state is empty, but whose first one, "first", has a resource.
+func withHiddenState(t *testing.T) *statetest.Cluster {
+	c := withState(t)
+	must(forgetAs(t, c, 1<<20, func() {}))
+	return forgotten(t, c)
+}
+
+func TestPurgeKeepsAStateThatWasNeverDestroyed(t *testing.T) {
+	t.Parallel()
+	c := withHiddenState(t)
+	before, p := everything(t, c), purger(t, c)
+	refused := p.run(t, "state", "purge", "worker-0", "--yes", "--lineage", "3f2a")
+	refused.want(t, 1, "lineage first has 1 resource", "lineage 3f2a has 0 resources", "lineage first was never destroyed")
+	wantEverything(t, c, before)
+	p.run(t, strings.Fields(strings.Split(refused.err, "`")[1])[1:]...).want(t, 0, "is purged")
+	wantEverything(t, c, nil)
+}
+
+// The older copies of a destroyed state still have its resources.
+func TestPurgeOfADestroyedStateNeedsNoLineage(t *testing.T) {
+	t.Parallel()
+	c := statetest.New(t, kubetest.Shared(t))
+	c.Put(t, statetest.Gzip([]byte(stateWith("3f2a", "x"))))
+	must(forgetAs(t, c, 1<<20, func() {}))
+	forgotten(t, c)
+	purger(t, c).run(t, "state", "purge", "worker-0", "--yes").want(t, 0, "lineage 3f2a has 0 resources")
+}
+
+func TestEachRequestOfForgetAndPurgeMayFail(t *testing.T) {
+	t.Parallel()
+	server := kubetest.Shared(t)
+	forward := server.Forward(t)
+	// run fails the command's nth request. Its last result is false if there were fewer.
+	run := func(t *testing.T, as program, n int64, args ...string) (code int, screen string, failed bool) {
+		var count atomic.Int64
+		proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if count.Add(1) == n {
+				http.Error(w, "spoilt", http.StatusInternalServerError)
+				return
+			}
+			forward.ServeHTTP(w, r)
+		}))
+		defer proxy.Close()
+		var out strings.Builder
+		a := &app{name: "captf", streams: streams{In: strings.NewReader(""), Out: &out, ErrOut: &out}, flags: newConfigFlags(), getenv: os.Getenv}
+		code = a.run(t.Context(), append(args, "worker-0", "--yes", "--kubeconfig", kubetest.Redirect(t, as.kubeconfig, proxy.URL, proxy.Certificate())))
+		return code, out.String(), count.Load() >= n
+	}
+	for _, tt := range []struct {
+		args    []string
+		prepare func(*testing.T) *statetest.Cluster
+	}{{[]string{"state", "forget"}, withState}, {[]string{"state", "purge", "--lineage=first"}, withHiddenState}} {
+		t.Run(tt.args[1], func(t *testing.T) {
+			t.Parallel()
+			c := tt.prepare(t)
+			as, before := forgetter(t, c), everything(t, c)
+			for n := int64(1); ; n++ {
+				code, screen, failed := run(t, as, n, tt.args...)
+				if !failed {
+					return
+				}
+				if code == 0 && !strings.Contains(screen, "is forgotten") && !strings.Contains(screen, "is purged") || code != 0 && code != 1 {
+					t.Fatalf("request %d: exit %d\n%s", n, code, screen)
+				}
+				if slices.Equal(before, everything(t, c)) {
+					continue
+				}
+				if code != 0 {
+					code, screen, _ = run(t, as, 0, tt.args...)
+				}
+				left := everything(t, c)
+				isDone := len(left) == 0
+				if tt.args[1] == "forget" {
+					isDone = !slices.Contains(left, naming.StateSecret(c.Suffix, 0)) && slices.Contains(left, naming.BackupSecret(c.Suffix, 3, 0))
+				}
+				if code != 0 || !isDone {
+					t.Fatalf("after request %d has failed, a repeat exits with %d, and leaves %v\n%s", n, code, left, screen)
+				}
+				c = tt.prepare(t)
+				as, before = forgetter(t, c), everything(t, c)
+			}
+		})
+	}
 }

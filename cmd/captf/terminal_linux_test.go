@@ -89,3 +89,18 @@ func TestPurgeTakesOnlyYesAndLooksAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestPurgeAsksAboutAStateThatWasNeverDestroyed(t *testing.T) {
+	t.Parallel()
+	c := withHiddenState(t)
+	for _, answers := range []string{"no\nyes", "yes\nno", "yes\nyes"} {
+		keyboard, master := openTerminal(t)
+		fmt.Fprintln(master, answers)
+		var out strings.Builder
+		a := &app{name: "captf", streams: streams{In: keyboard, Out: &out, ErrOut: &out}, flags: newConfigFlags(), getenv: os.Getenv}
+		a.run(t.Context(), []string{"state", "purge", "worker-0", "--kubeconfig", purger(t, c).kubeconfig})
+		if isGone := len(everything(t, c)) == 0; isGone != (answers == "yes\nyes") {
+			t.Errorf("after %q, the copies are gone: %t\n%s", answers, isGone, &out)
+		}
+	}
+}

@@ -79,7 +79,8 @@ func TestPurgeLeavesNothingOfAPlainJob(t *testing.T) {
 		s.plainJob(0, "apply", "--keep-log")
 		p := s.newPerson()
 		p.wantSaid("captf state purge prod --yes", 1, "is not forgotten")
-		p.wantSaid("captf state forget prod --yes && captf state purge prod --yes", 0, "lease/captf-pod-", "secret/captf-log-", "secret/captf-state-backup-")
+		lineage := s.state().Lineage
+		p.wantSaid("captf state forget prod --yes && captf state purge prod --yes --lineage "+lineage, 0, "lease/captf-pod-", "secret/captf-log-", "secret/captf-state-backup-")
 		if left := s.storedNames(); len(left) > 0 {
 			s.Errorf("left are %v", left)
 		}

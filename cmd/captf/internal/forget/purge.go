@@ -38,7 +38,10 @@ var suffixLabels = []string{
 // Secrets of the namespace. It returns an error if the stack is not forgotten, or is in use.
 func (r Request) Remnants(ctx context.Context, secrets []metav1.PartialObjectMetadata) (all []Remnant, _ error) {
 	p, err := r.Look(ctx)
-	if err := cmp.Or(err, r.checkAbandoned(ctx, p)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkAbandoned(ctx, p); err != nil {
 		return nil, err
 	}
 	for _, l := range p.leases {
@@ -55,7 +58,12 @@ func (r Request) Remnants(ctx context.Context, secrets []metav1.PartialObjectMet
 			all = append(all, Remnant{"secret", s.ObjectMeta})
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Remnant) int { return a.rank() - b.rank() })
+	// The newest copy goes last. Without it, a repeat of an interrupted purge would not see that the state was destroyed.
+	newness := map[string]int{}
+	for i, set := range p.Copies {
+		newness[r.View().Stored(set.Name)] = len(p.Copies) - i
+	}
+	slices.SortStableFunc(all, func(a, b Remnant) int { return cmp.Or(a.rank()-b.rank(), newness[a.Name]-newness[b.Name]) })
 	return all, nil
 }
 
