@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch/cli"
 )
@@ -88,7 +89,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 	root := a.newRootCommand()
 	meant := launchMeant(root, args)
 	if meant != nil {
-		fmt.Fprintf(a.streams.ErrOut, "%s: nothing was started, because the word launch is missing. Run:\n  %s\n", a.name, table.Printable(a.commandLine(meant)))
+		fmt.Fprintf(a.streams.ErrOut, "%s: nothing was started, because the word launch is missing. Run:\n  %s\n", a.name, table.Printable(relaunch.Typed(a.name, meant)))
 		return cmdline.ExitUsage
 	}
 	c, _, _ := root.Find(args)

@@ -6,10 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
-	"github.com/captf/captf-runner/internal/text/shell"
 )
 
 // equivalents maps commands that users know from terraform, kubectl and gh to the command of captf to suggest instead.
@@ -104,33 +102,4 @@ func positions(c *cobra.Command, args []string) (indexes []int) {
 		}
 	}
 	return indexes
-}
-
-// commandLine formats captf with these arguments as a command to print. It puts placeholders for the values of --token,
-// --var and --backend-config, because the user's shell may have expanded a secret into them.
-func (a *app) commandLine(args []string) string {
-	words := []string{a.name}
-	for i := 0; i < len(args); i++ {
-		flag, value, hasValue := strings.Cut(args[i], "=")
-		name := strings.TrimLeft(flag, "-")
-		mayBeSecret := name != flag && slices.Contains([]string{clientcmd.FlagBearerToken, "var", "backend-config"}, name)
-		if !mayBeSecret {
-			words = append(words, shell.Quote(args[i]))
-			continue
-		}
-		if !hasValue && i+1 < len(args) {
-			i++
-			value = args[i]
-		}
-		key, _, isPair := strings.Cut(value, "=")
-		switch {
-		case name == clientcmd.FlagBearerToken:
-			words = append(words, flag+"=TOKEN")
-		case isPair:
-			words = append(words, flag, shell.Quote(key)+"=VALUE")
-		default: // the name of a file, which is no secret
-			words = append(words, flag, shell.Quote(value))
-		}
-	}
-	return strings.Join(words, " ")
 }

@@ -1,11 +1,12 @@
-// Package relaunch writes the command that repeats a launch, for the launch's own advice and for the doctor.
-// It makes no requests.
+// Package relaunch writes the commands that repeat a launch, for the launch's own advice, the doctor, status and plan
+// show. It makes no requests.
 //
 // People paste such a command without reading it. So whatever is not known becomes a placeholder that makes the
 // command fail until it is filled in. A flag that was left out could widen the scope, or reset a variable.
 package relaunch
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -61,6 +62,36 @@ func (c Command) Without(names ...string) Command {
 // Attended returns the command without --detach and --dry-run, so that whoever runs it sees how it ends. It keeps
 // --auto-approve, without which the command would be refused in a script.
 func (c Command) Attended() Command { return c.Without("detach", "dry-run") }
+
+// Anew returns the command for a person who applies the same inputs again, after its own run is over. It lacks that
+// run's approval, and what was meant for that run alone.
+func (c Command) Anew() Command {
+	if c.Value("require-approval") == "false" {
+		c = c.Without("require-approval")
+	}
+	return c.Without("auto-approve", "approve", "replace")
+}
+
+// Recorded returns the command that applies the root module and the variables of the last apply.
+func Recorded() Command {
+	return Command{Op: naming.Apply, Flags: []Flag{{Name: "recorded", Value: "true", Switch: true}}}
+}
+
+// IsRecorded reports whether the command takes the root module and the variables of the last apply.
+func (c Command) IsRecorded() bool { return c.Value("recorded") == "true" }
+
+// RepeatedBy returns the command that gives the inputs which an apply with --recorded has had after c: those of c, and
+// what the later one has added.
+func (c Command) RepeatedBy(later Command) Command {
+	added := later.Without("recorded").Flags
+	c.Flags = slices.DeleteFunc(slices.Clone(c.Flags), func(f Flag) bool {
+		isVariable := f.Name == "var" || f.Name == "var-file" // these add to each other, and the last one wins
+		return slices.ContainsFunc(added, func(a Flag) bool { return a.Name == f.Name && (!isVariable || a.Value == f.Value) })
+	})
+	c.Flags = append(c.Flags, added...)
+	c.Incomplete = c.Incomplete || later.Incomplete
+	return c
+}
 
 func (c Command) with(f Flag) Command {
 	c = c.Without(f.Name)
@@ -160,8 +191,10 @@ func (f Flag) text() string {
 	switch {
 	case f.Name == "file":
 		return "-f " + shell.Quote(f.Value)
-	case f.Withheld: // a shell refuses the command while that variable is not set
-		return name + " " + shell.Quote(f.Value) + `="${` + f.placeholder() + `?}"`
+	case f.Withheld && !f.OverridesShell && isShellName(f.Value):
+		return name + " " + withheld(f.Value, "TF_VAR")
+	case f.Withheld:
+		return name + " " + withheld(f.Value, ofVariable)
 	case f.Switch && f.Value == "true":
 		return name
 	case f.Switch:
@@ -170,19 +203,29 @@ func (f Flag) text() string {
 	return name + " " + shell.Quote(f.Value)
 }
 
-// placeholder names the shell's variable that stands for a withheld value.
-func (f Flag) placeholder() string {
-	name := strings.Map(inShellName, f.Value)
-	if f.OverridesShell {
-		return "VALUE_OF_" + name
+// ofVariable begins the placeholder for a variable whose TF_VAR_ value, if the shell has one, is not the right one.
+const ofVariable = "VALUE_OF"
+
+// withheld returns KEY=VALUE with a variable of the shell for the value. A shell refuses the command while that
+// variable is not set. No two keys share one, or the command would give both the same value.
+func withheld(key, prefix string) string {
+	name := prefix + "_" + key
+	if !isShellName(key) {
+		name = prefix + "X_" // the codes below could also be a part of a plain name
+		for _, r := range key {
+			if r != '_' && isShellName(string(r)) {
+				name += string(r)
+			} else {
+				name += fmt.Sprintf("_%x_", r)
+			}
+		}
 	}
-	return "TF_VAR_" + name
+	return shell.Quote(key) + `="${` + name + `?}"`
 }
 
-// inShellName replaces a character that the name of a shell's variable cannot have.
-func inShellName(r rune) rune {
-	if 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' {
-		return r
-	}
-	return '_'
+// isShellName reports whether text has only the characters that the name of a shell's variable can have.
+func isShellName(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool {
+		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '_')
+	})
 }
