@@ -1,10 +1,10 @@
 package main
 
 import (
-	"context"
-	"fmt"
+	"cmp"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/cli/relaunch"
@@ -38,23 +38,42 @@ func (cl *cluster) approving(s *inventory.Stack, r history.Run, hash string) str
 	return cl.line(s, new(plan.CarryingOut(change).Approving(hash)))
 }
 
-// addRepeated sets v.Repeated.
-func (cl *cluster) addRepeated(ctx context.Context, s *inventory.Stack, v *statusView) error {
-	repeats := func(c *relaunch.Command) bool { return c != nil && c.Value("recorded") == "true" }
-	if v.Applied == nil || !repeats(commandOf(v.Applied.Run)) || s.History == nil {
-		return nil
+// addCommands sets the command that applies the stack's inputs again, in v.Hotfix or else in v.Applied. past has the
+// runs in which to look for the apply that --recorded has repeated, oldest first.
+func (cl *cluster) addCommands(s *inventory.Stack, v *statusView, past []history.Run) {
+	last := cmp.Or(v.Hotfix, v.Applied)
+	if last == nil {
+		return
 	}
-	past, err := cl.wholeHistory(ctx, *s.History)
-	for _, r := range slices.Backward(past.Runs) {
-		isRecorded := r.Op == naming.Apply && !r.Targeted && (r.Succeeded() || r.Unfinished)
-		if isRecorded && r.UID != v.Applied.UID && !r.Started.After(v.Applied.Started) {
-			v.Repeated = append(v.Repeated, &runView{r.ID(), r, cl.line(s, commandOf(r))})
-			if !repeats(commandOf(r)) {
-				break
-			}
+	command, source := inputsOf(last.Run, past)
+	if source != nil {
+		v.Repeated = []*runView{viewRun(source)}
+	}
+	// After a failure, --recorded would take the inputs of the failed apply.
+	if command != nil && !(command.IsRecorded() && v.Unfinished != nil) {
+		last.Command = cl.line(s, new(command.Anew()))
+	}
+}
+
+// inputsOf returns a command that gives the inputs of an apply, or nil if none is recorded. If the apply had
+// --recorded, that is the command of the earlier apply which has named them, and source is that apply.
+func inputsOf(apply history.Run, past []history.Run) (command *relaunch.Command, source *history.Run) {
+	own := commandOf(apply)
+	if own == nil || !own.IsRecorded() {
+		return own, nil
+	}
+	before := past[:max(slices.IndexFunc(past, func(r history.Run) bool { return r.UID == apply.UID }), 0)]
+	for i, r := range slices.Backward(before) {
+		if r.Op != naming.Apply || r.Targeted || !r.Succeeded() && !r.Unfinished {
+			continue
 		}
+		command, source = inputsOf(r, before[:i+1])
+		if command == nil || command.IsRecorded() {
+			break
+		}
+		return new(command.RepeatedBy(*own)), cmp.Or(source, &before[i])
 	}
-	return err
+	return own, nil
 }
 
 // commandText returns a paragraph with a command, or "" without one.
@@ -65,19 +84,38 @@ func commandText(title, command string) string {
 	return "\n" + table.Printable(title) + ":\n  " + table.Printable(command) + "\n"
 }
 
-func approvalText(command string) string {
+// approvalText says how to approve a plan. isTooLong is true if the plan's command was too long to keep.
+func approvalText(command string, isTooLong bool) string {
+	if isTooLong {
+		return "\nthe command of the plan is too long to keep: to approve the plan, give its flags again, and its hash with --approve\n"
+	}
 	return commandText("to approve the plan, run this from the top of the repository, with the files that it has planned", command)
 }
 
 // printCommands prints how a stack was applied, and how to approve the plan that waits.
 func (a *app) printCommands(v statusView) error {
-	text, verb := "", "last applied"
-	for _, r := range append([]*runView{v.Applied}, v.Repeated...) {
-		if r != nil {
-			text += commandText(fmt.Sprintf("%s %s ago by %s, commit %s", verb, r.age(a.now()), table.OrDash(r.Who), table.OrDash(r.commit())), r.Command)
-			verb = "which repeats the apply"
-		}
-	}
-	_, err := io.WriteString(a.streams.Out, text+approvalText(v.Approve))
+	_, err := io.WriteString(a.streams.Out, appliedText(v, a.now())+approvalText(v.Approve, v.planIsTooLong))
 	return err
+}
+
+func appliedText(v statusView, now time.Time) string {
+	last := cmp.Or(v.Hotfix, v.Applied)
+	if last == nil {
+		return ""
+	}
+	when := func(r *runView) string { return r.age(now) + " ago by " + table.OrDash(r.Who) }
+	title, source := "last applied "+when(last), last
+	if len(v.Repeated) > 0 {
+		source = v.Repeated[0]
+		title += ", with the inputs of the apply " + when(source)
+	}
+	title += ", commit " + table.OrDash(source.commit())
+	text := commandText(title, last.Command)
+	if last.HasLongCommand() {
+		text = "\n" + table.Printable(title) + "; its command is too long to keep\n"
+	}
+	if text != "" && v.Hotfix != nil && v.Applied != nil {
+		text += "that apply had --target, so the inputs of the last complete one could undo it: use its own for the next apply\n"
+	}
+	return text
 }

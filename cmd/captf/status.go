@@ -34,8 +34,10 @@ type statusView struct {
 	// has succeeded.
 	Unfinished *runView `json:"unfinished,omitempty"`
 	Applied    *runView `json:"applied,omitempty"`
-	// Repeated has the earlier applies whose inputs Applied has taken with --recorded, newest first. Only the status of
-	// one stack has it.
+	// Hotfix is an apply with targets that has succeeded since. It has the command in place of Applied.
+	Hotfix *runView `json:"hotfix,omitempty"`
+	// Repeated has the earlier apply whose inputs the last one has taken with --recorded. Only the status of one stack
+	// has it.
 	Repeated []*runView `json:"repeated,omitempty"`
 	// Approve is the command that carries out the plan that waits.
 	Approve string `json:"approve,omitempty"`
@@ -44,7 +46,8 @@ type statusView struct {
 	// Problem says why the history cannot be read. The other fields then go by the Jobs alone.
 	Problem string `json:"problem,omitempty"`
 
-	object naming.Object
+	object        naming.Object
+	planIsTooLong bool // Approve is empty, because the command of the plan was not kept
 }
 
 func (a *app) newStatusCommand() *cobra.Command {
@@ -128,7 +131,13 @@ func (cl *cluster) statusOfOne(ctx context.Context, arg string) ([]statusView, e
 	if err != nil {
 		return nil, err
 	}
-	return views, cl.addRepeated(ctx, stack, &views[0])
+	v := &views[0]
+	if v.Applied == nil || stack.History == nil {
+		return views, nil
+	}
+	past, err := cl.wholeHistory(ctx, *stack.History)
+	cl.addCommands(stack, v, past.WithJobs(stack.Jobs).Runs)
+	return views, err
 }
 
 func (cl *cluster) statusOf(ctx context.Context, stacks ...*inventory.Stack) ([]statusView, error) {
@@ -143,11 +152,10 @@ func (cl *cluster) statusOf(ctx context.Context, stacks ...*inventory.Stack) ([]
 			return nil, err
 		}
 		v := viewStatus(s, st)
-		if v.Applied != nil {
-			v.Applied.Command = cl.line(s, commandOf(v.Applied.Run))
-		}
+		cl.addCommands(s, &v, nil)
 		if st.Waits == history.Approval && st.Cause != nil && st.Cause.Plan != nil {
 			v.Approve = cl.approving(s, *st.Cause, st.Cause.Plan.Hash)
+			v.planIsTooLong = st.Cause.Op == naming.Plan && st.Cause.HasLongCommand()
 		}
 		views = append(views, v)
 	}
@@ -206,6 +214,7 @@ func viewStatus(s *inventory.Stack, st standing) statusView {
 	v := statusView{
 		object: s.Object, Namespace: s.Object.Namespace, Suffix: s.Suffix, Destroyed: st.destroyed, Problem: st.problem, WaitsFor: st.Waits,
 		Last: viewRun(st.Last), Check: viewRun(st.Check), Unfinished: viewRun(st.Unfinished), Applied: viewRun(st.Applied),
+		Hotfix: viewRun(st.Hotfix),
 	}
 	for _, err := range st.unread {
 		// A user who may only list Secrets cannot read the journal, which is no problem to report.

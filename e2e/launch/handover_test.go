@@ -41,6 +41,9 @@ func TestColleagueFindsTheCommands(t *testing.T) {
 		p.shell = append(p.shell, "FILE="+file, "TF_VAR_token=s3cret-value")
 		flags := ` prod --image stock -f ` + s.dir + ` --var-file "$FILE" --var token=s3cret-value`
 		p.wantSaid("captf launch apply --auto-approve"+flags, 0, "warning: --var-file "+file+" sets siez, which")
+		if last := launchIn(p.wantSaid("captf status prod", 0)); last == "" || strings.Contains(last, "approve") {
+			s.Errorf("the last apply is offered as %s", last)
+		}
 		p.wantSaid("captf launch plan --replace terraform_data.key"+flags, 0)
 		command := launchIn(p.wantSaid("captf plan show prod", 0))
 		_, hash, _ := strings.Cut(command, " --approve ")
@@ -55,11 +58,13 @@ func TestColleagueFindsTheCommands(t *testing.T) {
 			s.Errorf("the applied plan is offered again: %s", again)
 		}
 
-		p.wantSaid("captf launch plan prod --destroy --target terraform_data.server", 0)
+		manyTargets := strings.Repeat(" --target terraform_data.server", 120)
+		p.wantSaid("captf launch plan prod --destroy"+manyTargets, 0)
+		p.wantSaid("captf plan show prod", 0, manyTargets)
 		p.wantSaid(launchIn(p.wantSaid("captf status prod", 0)), 0, "destroy succeeded")
 		s.wantResources(1)
 		s.check(s.client.BatchV1().Jobs(s.object.Namespace).DeleteCollection(s.Context(), metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}, metav1.ListOptions{}))
-		if last := launchIn(p.wantSaid("captf status prod", 0)); !strings.Contains(last, `s $(touch owned).tfvars'`) {
+		if last := launchIn(p.wantSaid("captf status prod", 0)); !strings.Contains(last, `s $(touch owned).tfvars'`) || strings.Contains(last, "--replace") || strings.Contains(last, "approve") {
 			s.Errorf("without its Job, the last apply is %s", last)
 		}
 		if row := p.wantSaid("captf status prod --no-headers", 0); strings.Count(row, "\n") != 1 {
@@ -105,7 +110,9 @@ func TestRecordedApplyUndoesDrift(t *testing.T) {
 		if content, _ := os.ReadFile(world + "/reached"); string(content) != "s3cret" {
 			s.Errorf("the file has %q", content)
 		}
-		p.wantSaid("captf status prod", 0, "--recorded", "which repeats the apply", "-f "+s.dir)
+		if said := p.wantSaid("captf status prod", 0, "with the inputs of the apply", "-f "+s.dir); strings.Contains(said, "--recorded") {
+			s.Errorf("want only the command with the folder:\n%s", said)
+		}
 
 		// The record still knows its folder, and does not pass for the root of a later apply.
 		s.write("main.tf", strings.ReplaceAll(drifting, "WORLD", world))
@@ -114,6 +121,12 @@ func TestRecordedApplyUndoesDrift(t *testing.T) {
 		s.keyboard = strings.NewReader("yes\n")
 		s.launch(0, "apply --target probe_file.reached -f "+other)
 		s.launch(2, "plan --recorded", "is not recorded")
+		s.check(os.Remove(filepath.Join(world, "reached")))
+		s.launch(0, "drift")
+		said := p.wantSaid("captf doctor prod", 0, "which had --target") + p.wantSaid("captf status prod", 0, "-f "+other)
+		if strings.Contains(said, "--recorded") || strings.Contains(said, "-f "+s.dir) {
+			s.Errorf("the advice would undo the fix:\n%s", said)
+		}
 	})
 }
 

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,11 +37,22 @@ func TestRunKeepsOnlyAShortCommand(t *testing.T) {
 	run := func(command string) Run {
 		return FromJob(metav1.ObjectMeta{UID: "1", Labels: map[string]string{jobmark.Op: "apply"}, Annotations: map[string]string{jobmark.Command: command}}, End{})
 	}
-	h := History{}.With(run(strings.Repeat("x", maxCommand+1)))
-	if h.Runs[0].Command != "" {
-		t.Error("a long command is kept")
+	long := strings.Repeat("x", maxCommand+1)
+	h, _, _ := stored(t, History{}.With(run(long)))
+	if !h.With(run("")).Runs[0].HasLongCommand() || h.WithJobs([]Run{run(long)}).Runs[0].Command != long {
+		t.Error("a long command is stored, or is not taken from its Job")
 	}
-	if got := h.With(run("short"), run("")).Runs[0].Command; got != "short" {
+	if got := (History{}).With(run(""), run("short"), run("")).Runs[0].Command; got != "short" {
 		t.Errorf("a run that was recorded without its command has %q", got)
+	}
+}
+
+func TestRecordedAppliesDisplaceOnlyTheirLikes(t *testing.T) {
+	apply := func(flags string) Run { return Run{Op: naming.Apply, Command: `{"flags":[` + flags + `]}`} }
+	const recorded = `{"name":"recorded","value":"true"}`
+	kept := []Run{apply(`{"name":"file","value":"infra"}`), apply(recorded + `,{"name":"var","value":"size"}`)}
+	h, _, _ := stored(t, History{Runs: inOrder(append(kept, slices.Repeat([]Run{apply(recorded)}, MaxRuns+1)...)...)})
+	if len(h.Runs) != MaxRuns || h.Runs[0].Command != kept[0].Command || h.Runs[1].Command != kept[1].Command {
+		t.Errorf("%d runs begin with %+v", len(h.Runs), h.Runs[:2])
 	}
 }

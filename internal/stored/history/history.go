@@ -86,8 +86,8 @@ func (h History) With(runs ...Run) History {
 			all = append(all, r)
 		case r.stage() > all[i].stage():
 			all[i] = r
-		case all[i].Command == "": // an older launcher has recorded the run
-			all[i].Command = r.Command
+		case all[i].Command == "" || all[i].HasLongCommand(): // the Job may have more than was stored
+			all[i].Command = cmp.Or(r.Command, all[i].Command)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Run) int { return a.Started.Compare(b.Started) })
@@ -129,8 +129,13 @@ func (h History) Encode(o naming.Object) (metav1.ObjectMeta, map[string][]byte, 
 		labels[LabelDestroyed] = strconv.FormatInt(h.Destroyed.Unix(), 10)
 	}
 	h.Runs = slices.Clone(h.Runs)
+	for i, r := range h.Runs {
+		if len(r.Command) > maxCommand {
+			h.Runs[i].Command = jobmark.LongCommand
+		}
+	}
 	for len(h.Runs) > MaxRuns || len(h.encode()) > maxSize {
-		i := expendable(h.Runs, func(r Run) naming.Op { return r.Op })
+		i := expendable(h.Runs, Run.kind)
 		h.Runs = slices.Delete(h.Runs, i, i+1)
 	}
 	digest := History{Runs: decisive(h.Runs), Destroyed: h.Destroyed}
@@ -145,15 +150,15 @@ func (h History) encode() []byte {
 	return text
 }
 
-// expendable returns the index of the oldest item of the most frequent operation. So a drift check every
+// expendable returns the index of the oldest item of the most frequent kind. So a drift check every
 // few minutes does not displace the applies. items is sorted, oldest first, and is not empty.
-func expendable[T any](items []T, op func(T) naming.Op) int {
-	counts := map[naming.Op]int{}
+func expendable[T any, K comparable](items []T, kind func(T) K) int {
+	counts := map[K]int{}
 	for _, item := range items {
-		counts[op(item)]++
+		counts[kind(item)]++
 	}
 	most := slices.Max(slices.Collect(maps.Values(counts)))
-	return slices.IndexFunc(items, func(item T) bool { return counts[op(item)] == most })
+	return slices.IndexFunc(items, func(item T) bool { return counts[kind(item)] == most })
 }
 
 // Decode reads a history from the data of its Secret.

@@ -37,6 +37,8 @@ type Summary struct {
 	// Applied is the last successful apply without targets. It is nil if there is none, or if the whole stack was
 	// destroyed since.
 	Applied *Run
+	// Hotfix is the newest successful apply with targets, if it came after Applied. The inputs of Applied may undo it.
+	Hotfix *Run
 	// Incident describes an apply or a destroy that has stopped. It is nil if there is none, or if a later run has made
 	// up for it.
 	Incident *Incident
@@ -53,6 +55,9 @@ func Summarize(runs, jobs []Run) Summary {
 	complete := newest(runs, isComplete)
 	if complete != nil && complete.Op == naming.Apply {
 		s.Applied = complete
+	}
+	if hotfix := newest(runs, isHotfix); indexOf(runs, hotfix) > indexOf(runs, complete) {
+		s.Hotfix = hotfix
 	}
 	open := unfinished(runs)
 	if len(open) > 0 {
@@ -147,7 +152,7 @@ func unfinished(runs []Run) (open []*Run) {
 // decisive returns the few runs that [Summarize] looks at, which make up the digest. Each is the newest of its kind, so
 // they give the same summary as all runs do, even after further runs are added.
 func decisive(runs []Run) (few []Run) {
-	wanted := append(unfinished(runs), newest(runs, anyRun), newest(runs, decidesDrift), newest(runs, isComplete), newest(runs, decidesChange))
+	wanted := append(unfinished(runs), newest(runs, anyRun), newest(runs, decidesDrift), newest(runs, isComplete), newest(runs, isHotfix), newest(runs, decidesChange))
 	for _, matches := range decidesIncident {
 		wanted = append(wanted, newest(runs, matches))
 	}
@@ -178,6 +183,8 @@ func decidesDrift(r Run) bool {
 func isComplete(r Run) bool {
 	return r.Outcome == succeeded && !r.Targeted && (r.Op == naming.Apply || r.Op == naming.Destroy)
 }
+
+func isHotfix(r Run) bool { return r.Outcome == succeeded && r.Targeted && r.Op == naming.Apply }
 
 func decidesChange(r Run) bool { return changes(r.Op) || r.Op == naming.Plan || r.Op == naming.Recover }
 

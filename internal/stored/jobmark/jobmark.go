@@ -31,6 +31,9 @@ const (
 	RunnerEnded = "captf.io/runner-ended"
 )
 
+// LongCommand takes the place of a value of [Command] that is too long to keep.
+const LongCommand = "too-long"
+
 // ReasonCancelled is the reason in the [Outcome] of a run that a cancel has interrupted.
 const ReasonCancelled = "cancelled"
 

@@ -42,9 +42,10 @@ func TestOnlyAWorkspaceThatCanStartNoJobHasAProblem(t *testing.T) {
 
 func TestDriftIsUndoneByWhoeverHasApplied(t *testing.T) {
 	for want, s := range map[string]Observed{
-		"--recorded":                       {Summary: history.Summary{Applied: &history.Run{Command: "{}"}}},
-		"--overwrite captf.io/apply-now=1": {Conditions: []metav1.Condition{{Type: launch.ConditionReady}}},
-		"captf logs":                       {Summary: history.Summary{Applied: &history.Run{Plain: &history.Plain{}}}},
+		"--recorded":                        {CanRepeat: true, Summary: history.Summary{Applied: &history.Run{Command: "{}"}}},
+		"apply the root with its variables": {Summary: history.Summary{Applied: &history.Run{Command: "{}"}}},
+		"--overwrite captf.io/apply-now=1":  {Conditions: []metav1.Condition{{Type: launch.ConditionReady}}},
+		"captf logs":                        {Summary: history.Summary{Applied: &history.Run{Plain: &history.Plain{}}}},
 	} {
 		s.Captf = "captf"
 		screen := Screen([]Finding{s.foundDrift(&history.Run{UID: "1", Drift: &result.Drift{}})}, 0)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/cli/next"
+	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/shell"
@@ -75,8 +76,15 @@ func (s Observed) foundDrift(check *history.Run) Finding {
 	switch {
 	case isRecorded && s.Summary.Unfinished != nil:
 		return f // the recorded root is the one that has failed
+	case isRecorded && !s.CanRepeat:
+		text := "To undo it, apply the root with its variables."
+		if fix := s.Summary.Hotfix; fix != nil {
+			text = "The check had the inputs from before " + fix.Name() + ", which had --target, so it may show that change. Apply the inputs of that run without --target."
+		}
+		f.Steps = []next.Part{{Commands: []string{f.Next}, Role: next.Look}, {Text: text}}
+		return f
 	case isRecorded:
-		undo = s.command("launch apply", "--recorded")
+		undo = relaunch.Recorded().Line(s.Captf, s.Name+" -n "+s.Object.Namespace)
 	case len(s.Conditions) > 0:
 		undo = fmt.Sprintf("%s annotate workspace %s -n %s --overwrite %s=%s", s.Kubectl, s.Object.Name, s.Object.Namespace, launch.AnnotationApplyNow, shell.Quote(check.ID()))
 	default:

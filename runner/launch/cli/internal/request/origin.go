@@ -28,8 +28,9 @@ const maxCommand = 32 << 10
 // mark stores the origin in the Job's annotations. Whichever launcher records the Job's outcome copies it from there
 // into the history.
 func (o origin) mark(job *batchv1.Job) {
-	if len(o.command) <= maxCommand {
-		job.Annotations[jobmark.Command] = o.command
+	job.Annotations[jobmark.Command] = o.command
+	if len(o.command) > maxCommand {
+		job.Annotations[jobmark.Command] = jobmark.LongCommand
 	}
 	if o.note != "" {
 		job.Annotations[jobmark.Note] = o.note
