@@ -115,7 +115,7 @@ func TestDepth(t *testing.T) {
 	}
 	_, err := ReadJSON(nested("[[1]]"))
 	wantReason(t, err, Corrupt, "")
-	if !strings.Contains(err.Error(), "nested deeper than 10000") {
+	if !strings.Contains(err.Error(), "exceeded max depth") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -17,13 +17,13 @@ func TestReadRefusesWhatIsNoState(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"nothing", "", "ends in the middle"},
 		{"cut short", good[:len(good)/2], "ends in the middle"},
-		{"a web page", "<html>", "unexpected '<'"},
-		{"a list", "[]", "unexpected '['"},
+		{"a web page", "<html>", "invalid character '<'"},
+		{"a list", "[]", `unexpected "["`},
 		{"a compressed one", "\x1f\x8b\x08", "it is gzip: decompress it first"},
-		{"something behind it", good + "{}", "unexpected '{'"},
+		{"something behind it", good + "{}", "something follows its end"},
 		{"another document", `{"kind":"Secret"}`, "it has no version"},
 		{"version 3", `{"version":3}`, "it has version 3, this program reads 4"},
-		{"resources that are none", `{"version":4,"resources":{}}`, "unexpected '{'"},
+		{"resources that are none", `{"version":4,"resources":{}}`, `unexpected "{"`},
 		{"a mark of an unknown kind", document("1", "a", resource("x_y", `"sensitive_attributes":[[{"type":"magic","value":1}]]`), ""), `x_y.x: sensitive_attributes: a step of type "magic"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -31,6 +32,12 @@ var documents = []string{
 // in an object, byte for byte, wherever its window ends.
 func sameAsLibrary(t *testing.T, data []byte) {
 	t.Helper()
+	original := bytes.Clone(data)
+	defer func() {
+		if !bytes.Equal(data, original) {
+			t.Fatalf("%.60q was changed", original)
+		}
+	}()
 	var want map[string]json.RawMessage
 	_ = json.Unmarshal(data, &want) // it stays empty unless data is an object
 	for _, s := range []*Scanner{Of(data), New(bytes.NewReader(data)), New(iotest.OneByteReader(bytes.NewReader(data)))} {
@@ -66,27 +73,34 @@ func TestDamagedDocuments(t *testing.T) {
 	}
 }
 
-func TestEightBytes(t *testing.T) {
-	for c := range 256 {
-		for at := range 20 {
-			b := bytes.Repeat([]byte("~"), 24)
-			b[at] = byte(c)
-			want := len(b)
-			if c < ' ' || c == '"' || c == '\\' {
-				want = at
-			}
-			if got := plainLen(b); got != want {
-				t.Fatalf("plainLen with %#x at %d = %d, want %d", c, at, got, want)
-			}
-			b = bytes.Repeat([]byte(" "), 24)
-			b[0], b[at] = '\n', byte(c)
-			want = at
-			if c == ' ' || c == '\n' || c == '\t' || c == '\r' {
-				want = len(b)
-			}
-			if got := spaceLen(b); got != want {
-				t.Fatalf("spaceLen with %#x at %d = %d, want %d", c, at, got, want)
-			}
+// The middle of a long string is left out before the decoder sees it, so damage there has to be found all the same.
+func TestLongStrings(t *testing.T) {
+	pieces := []string{"abc", "é", `\n`, `\"`, `\\`, `\u00e9`, `\ud83d\ude00`, strings.Repeat("x", 300)}
+	damage := []string{"", `"`, `\x`, `\u12g4`, "\n", "\xff", `","`, `\`}
+	random := rand.New(rand.NewPCG(3, 4))
+	for range 60 {
+		kinds, text := pieces[random.IntN(3):random.IntN(len(pieces)-2)+3], []byte{}
+		for size := random.IntN(100_000); len(text) <= size; {
+			text = append(text, kinds[random.IntN(len(kinds))]...)
+		}
+		at := random.IntN(len(text))
+		data := slices.Concat([]byte(`["`), text[:at], []byte(damage[random.IntN(len(damage))]), text[at:], []byte(`", 1]`))
+		sameAsLibrary(t, data)
+		if s := New(bytes.NewReader(data)); s.Skip() == nil && json.Valid(data) && s.Offset() != int64(len(data)) {
+			t.Fatalf("the offset is %d after %d bytes", s.Offset(), len(data))
+		}
+	}
+}
+
+func TestSkippedStringIsNotKept(t *testing.T) {
+	for _, piece := range []string{"QUJD", `{\"key\": \"\u003cvalue\u003e\"},\n`} {
+		data := []byte(`{"a":["` + strings.Repeat(piece, 8<<20/len(piece)) + `"]}`)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		err := New(bytes.NewReader(data)).Skip()
+		runtime.ReadMemStats(&after)
+		if used := after.TotalAlloc - before.TotalAlloc; used > 1<<20 || err != nil {
+			t.Errorf("8 MiB of %s took %d bytes: %v", piece, used, err)
 		}
 	}
 }

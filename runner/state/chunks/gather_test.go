@@ -257,7 +257,7 @@ func TestReadRefuses(t *testing.T) {
 		"64 MiB and 1":   {make: whole(padded(doc, state.MaxSize+1)), want: state.TooLarge, says: "more than 67108864 bytes"},
 		"version 3":      {make: whole(withVersion(`"version": 3,`)), want: state.Corrupt, says: "version 3"},
 		"no version":     {make: whole(withVersion("")), want: state.Corrupt, says: "no version"},
-		"not JSON":       {make: whole([]byte("resource {}\n")), want: state.Corrupt, says: "unexpected 'r'"},
+		"not JSON":       {make: whole([]byte("resource {}\n")), want: state.Corrupt, says: "invalid character 'r'"},
 		"more than 32":   {make: func(t *testing.T, c cluster) { c.Put(t, make([]byte, 32*statetest.ChunkSize+1)) }, want: state.Corrupt, says: "more than 32 Secrets"},
 		"exactly 64 MiB": {make: whole(padded(doc, state.MaxSize))},
 		"shrunk": {make: func(t *testing.T, c cluster) {
