@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/text/stablejson"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -59,7 +60,7 @@ func (r Root) Files() (map[string][]byte, error) {
 	main, _ := json.MarshalIndent(root, "", "  ") // cannot fail for strings and a bool
 	files := map[string][]byte{mainFile: main}
 	if len(r.Variables) > 0 {
-		values, err := json.Marshal(r.Variables)
+		values, err := stablejson.Marshal(r.Variables) // other bytes would make an apply due
 		if err != nil {
 			return nil, fmt.Errorf("render the variables: %w", err)
 		}

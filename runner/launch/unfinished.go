@@ -9,7 +9,9 @@ import (
 	"path"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/stored/tarball"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -170,7 +172,7 @@ func diverges(ctx context.Context, roots rootstore.Store, targeted *Record) (roo
 		case targeted == nil || !whole.sameRoot(targeted):
 			return true, false, nil
 		default:
-			return false, !maps.EqualFunc(whole.Files, targeted.Files, bytes.Equal) || !slices.Equal(whole.Vars, targeted.Vars), nil
+			return false, !whole.sameValues(targeted), nil
 		}
 	}
 	return false, false, nil
@@ -178,18 +180,29 @@ func diverges(ctx context.Context, roots rootstore.Store, targeted *Record) (roo
 
 // sameRoot compares the configurations of two records, without the values of their variables.
 func (r *Record) sameRoot(other *Record) bool {
-	_, rendered := RenderedRoot(r.rootFiles())
+	files := r.rootFiles()
+	_, rendered := RenderedRoot(files)
 	inImage := rendered || path.IsAbs(r.Root)
 	if inImage && r.Image != other.Image {
 		return false
 	}
-	return r.Root == other.Root && r.Module == other.Module && maps.EqualFunc(r.rootFiles(), other.rootFiles(), bytes.Equal)
+	return r.Root == other.Root && r.Module == other.Module && maps.EqualFunc(files, other.rootFiles(), bytes.Equal)
 }
 
+// sameValues compares the variables of two records.
+func (r *Record) sameValues(other *Record) bool {
+	differs := func(name string) bool { return !bytes.Equal(r.Files[name], other.Files[name]) }
+	return slices.Equal(r.Vars, other.Vars) && !slices.ContainsFunc(slices.Concat(r.VarFiles, other.VarFiles), differs)
+}
+
+// rootFiles returns the files without those of the variables, in a form that can be compared.
 func (r *Record) rootFiles() map[string][]byte {
 	files := maps.Clone(r.Files)
 	for _, name := range r.VarFiles {
 		delete(files, name)
+	}
+	if archive, _, packed := runflag.CutArchive(r.Root); packed {
+		return tarball.Comparable(files, archive)
 	}
 	return files
 }

@@ -4,11 +4,14 @@ package tarball
 
 import (
 	"archive/tar"
+	"bytes"
 	"compress/gzip"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 
@@ -39,6 +42,27 @@ func Unpack(path, to string) error {
 		return fmt.Errorf("unpack %s: %w", path, err)
 	}
 	return nil
+}
+
+// Comparable returns files with a digest of the decompressed archive in place of its parts. Equal folders give equal
+// results, whichever version of Go has compressed them. If there is no intact archive of this name, it returns files.
+func Comparable(files map[string][]byte, archive string) map[string][]byte {
+	others := maps.Clone(files)
+	var parts []io.Reader
+	for name := archive; files[name] != nil; name = naming.Part(archive, len(parts)) {
+		parts = append(parts, bytes.NewReader(files[name]))
+		delete(others, name)
+	}
+	digest := sha256.New()
+	plain, err := gzip.NewReader(io.MultiReader(parts...))
+	if err == nil {
+		_, err = io.Copy(digest, plain)
+	}
+	if err != nil {
+		return files
+	}
+	others[archive] = digest.Sum(nil)
+	return others
 }
 
 func extract(compressed io.Reader, dir *os.Root) error {
