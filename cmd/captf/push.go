@@ -85,7 +85,7 @@ func (a *app) push(ctx context.Context, flags *pushFlags, args []string) error {
 	if err != nil {
 		return fmt.Errorf("push the state of %s: %w", cl.name(o), err)
 	}
-	if warning := state.SizeWarning(file.CompressedSize); warning != "" && flags.runtime == launch.RuntimeTofu {
+	if warning := file.SizeWarning(); warning != "" && flags.runtime == launch.RuntimeTofu {
 		fmt.Fprintln(a.streams.ErrOut, "warning:", warning)
 	}
 	for _, job := range done.Unsaved {

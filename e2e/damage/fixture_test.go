@@ -44,7 +44,8 @@ func release(t *testing.T, name string) tools.Runtime {
 	if name == terraform || name == tofu {
 		return tools.Runtime{Name: name, Path: tools.Quick(t, tools.Bin(t, name))}
 	}
-	return tools.Runtime{Name: terraform, Path: tools.Quick(t, filepath.Join(tools.Root(t), ".tools/runtimes", name, terraform))}
+	command, _, _ := strings.Cut(name, "-")
+	return tools.Runtime{Name: command, Path: tools.Quick(t, filepath.Join(tools.Root(t), ".tools/runtimes", name, command))}
 }
 
 // How many random bytes make a state of one Secret, and of three.

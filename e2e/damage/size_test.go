@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -57,7 +59,7 @@ func TestNearlyFull(t *testing.T) {
 		runtime string
 		size    int
 		warns   int
-	}{{tofu, 800_000, 0}, {tofu, 860_000, 1}, {terraform15, 860_000, 1}, {terraform, 860_000, 0}} {
+	}{{tofu, 600_000, 0}, {tofu, 860_000, 1}, {terraform15, 860_000, 1}, {terraform, 860_000, 0}} {
 		s := newSite(t, tt.runtime)
 		s.Write(t, "ballast", ballast(tt.size))
 		o := s.Must(t, 0, "apply")
@@ -67,6 +69,36 @@ func TestNearlyFull(t *testing.T) {
 		if tt.warns > 0 {
 			s.doctor(t, 0, warning)
 		}
+	}
+}
+
+// A state of base64 fits into its Secret only if its compressor tries hard enough, which that of OpenTofu 1.13 does not.
+func TestStateOfMuchBase64(t *testing.T) {
+	t.Parallel()
+	for _, r := range tools.Releases(t) {
+		if !r.Since("tofu", "1.11") {
+			continue
+		}
+		t.Run(r.String(), func(t *testing.T) {
+			t.Parallel()
+			s := applied(t, r.String(), 900_000)
+			s.Must(t, 0, "restore", s.restoring(t)...)
+			s.wantOriginal(t)
+
+			made := filepath.Join(t.TempDir(), "made")
+			s.Write(t, "more.tf", fmt.Sprintf("resource \"terraform_data\" \"b\" {\n provisioner \"local-exec\" { command = \"touch %s\" }\n}", made))
+			isLoose := r.Since("tofu", "1.13")
+			if isLoose {
+				before := s.digests(t, listed)
+				wantPerson(t, s.Run(t, "apply"), result.ReasonStateTooLarge, s.name(0), "use OpenTofu 1.12")
+				s.wantUnchanged(t, before)
+			} else if o := s.Must(t, 0, "apply"); !strings.Contains(o.Stdout+o.Stderr, "OpenTofu 1.13 and later cannot save it") {
+				t.Errorf("no warning in:\n%s%s", o.Stdout, o.Stderr)
+			}
+			if _, err := os.Stat(made); (err != nil) != isLoose {
+				t.Errorf("the provisioner's file: %v", err)
+			}
+		})
 	}
 }
 

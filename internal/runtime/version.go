@@ -6,11 +6,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-version"
 	tfjson "github.com/hashicorp/terraform-json"
 
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/internal/text/semver"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -57,6 +61,20 @@ func (r *Runtime) Identify(ctx context.Context) (tofu bool, release string, err 
 	release, _, _ = strings.Cut(release, "\n")
 	return tofu, release, nil
 }
+
+// CompressesLoosely reports whether the runtime was built with Go 1.27 or later, whose gzip hardly compresses base64. Its
+// own version does not tell, since anybody can build it, but its log does. If that is silent, the answer is true.
+func (r *Runtime) CompressesLoosely(ctx context.Context) bool {
+	logging := *r
+	logging.Env.Vars = slices.Concat(r.Env.Vars, []string{"TF_LOG=info", "TF_LOG_CORE=info", "TF_LOG_PATH="})
+	ctx, cancel := r.Stop.Context(ctx)
+	defer cancel()
+	_, output, _ := logging.killable(ctx, []string{"version"}, io.Discard)
+	built := goVersion().FindStringSubmatch(output.Text())
+	return built == nil || semver.Since(built[1], "1.27")
+}
+
+var goVersion = lazyregexp.New(`Go runtime version: go(\d+\.\d+)`)
 
 // ask returns what a command prints about the runtime itself.
 func (r *Runtime) ask(ctx context.Context, args []string) ([]byte, error) {

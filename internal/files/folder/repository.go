@@ -84,7 +84,7 @@ func (t *tree) addTracked(dir string) (fits bool, err error) {
 		return false, nil
 	}
 	name := func(path string) string { return within(dir, path) }
-	if more.write(&limited{max: maxRepository}, name) != nil {
+	if _, err := more.archive(name, maxRepository); err != nil {
 		return false, nil
 	}
 	maps.Copy(t.entries, more.entries)

@@ -3,7 +3,6 @@
 package tfstate
 
 import (
-	"bytes"
 	"cmp"
 	"compress/gzip"
 	"crypto/rand"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/state/envelope"
+	"github.com/captf/captf-runner/internal/stored/squeeze"
 )
 
 // File is the content of a state file, with the facts that [Parse] has read from it.
@@ -163,14 +163,8 @@ func SameContent(one, other []byte) bool {
 // Digest returns the SHA-256 of the state in hex.
 func (f File) Digest() string { return fmt.Sprintf("%x", sha256.Sum256(f.Bytes)) }
 
-// Compress gzips a state as the backend does.
-func Compress(state []byte) []byte {
-	var compressed bytes.Buffer
-	z := gzip.NewWriter(&compressed)
-	_, _ = z.Write(state) // cannot fail in memory
-	_ = z.Close()
-	return compressed.Bytes()
-}
+// Compress gzips a state for the kubernetes backend, so that it fits into one Secret if it can.
+func Compress(state []byte) []byte { return squeeze.Fit(squeeze.Bytes(state), squeeze.SecretSize) }
 
 // maxState is the maximum size of a decompressed state in bytes.
 const maxState = 64 << 20

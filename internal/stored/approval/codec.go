@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/captf/captf-runner/internal/stored/squeeze"
 )
 
 const (
@@ -45,7 +47,7 @@ type document[T any] struct {
 // Encode returns the stored form of a record, or of the digests of a plan.
 func Encode[T any](content T) []byte {
 	var compressed bytes.Buffer
-	z, _ := gzip.NewWriterLevel(&compressed, gzip.BestSpeed)
+	z := squeeze.NewWriter(&compressed)
 	_ = json.NewEncoder(z).Encode(document[T]{version, content}) // cannot fail in memory, for these types
 	_ = z.Close()
 	return compressed.Bytes()

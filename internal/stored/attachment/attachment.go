@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
+
+	"github.com/captf/captf-runner/internal/stored/squeeze"
 )
 
 // Key is the key of a part in its Secret.
@@ -34,14 +36,11 @@ func Backup(job string) string { return job + "-backup" }
 
 // Split compresses a document, and cuts it into parts that each fit into a Secret.
 func Split(document []byte) ([][]byte, error) {
-	var compressed bytes.Buffer
-	z := gzip.NewWriter(&compressed)
-	_, _ = z.Write(document) // a write to a bytes.Buffer cannot fail
-	_ = z.Close()
-	if compressed.Len() > maxParts*partSize {
-		return nil, fmt.Errorf("%w: %d bytes when compressed, and the limit is %d", ErrTooLarge, compressed.Len(), maxParts*partSize)
+	compressed := squeeze.Fit(squeeze.Bytes(document), maxParts*partSize)
+	if len(compressed) > maxParts*partSize {
+		return nil, fmt.Errorf("%w: %d bytes when compressed, and the limit is %d", ErrTooLarge, len(compressed), maxParts*partSize)
 	}
-	return slices.Collect(slices.Chunk(compressed.Bytes(), partSize)), nil
+	return slices.Collect(slices.Chunk(compressed, partSize)), nil
 }
 
 // Join is the inverse of [Split]. It calls part for n = 0, 1 and so on, until part returns nil.

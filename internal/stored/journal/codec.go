@@ -10,6 +10,8 @@ import (
 	"io"
 	"slices"
 	"sync"
+
+	"github.com/captf/captf-runner/internal/stored/squeeze"
 )
 
 // DataKey is the key of the journal in its Secret.
@@ -25,10 +27,7 @@ const (
 var ErrUnreadable = errors.New("the journal cannot be read")
 
 // compressors are reused, because a new one takes 1 MiB, and an apply writes its journal many times a second.
-var compressors = sync.Pool{New: func() any {
-	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
-	return z
-}}
+var compressors = sync.Pool{New: func() any { return squeeze.NewWriter(nil) }}
 
 // Encode returns the journal as JSON, which is gzipped if it is large. It leaves out the empty runs, and returns nil if
 // no run is left.

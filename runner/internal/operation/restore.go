@@ -75,6 +75,7 @@ func checkBackup(data []byte, resources int) error {
 //
 //   - The present state is damaged or too large. Even a forced push has to open the present state.
 //   - The backup is encrypted. No push reads an encrypted file.
+//   - The backup fits into its Secret only because the runner compresses better than the runtime.
 //   - The present state cannot be backed up.
 func (o *Operation) makeRestorable(ctx context.Context) error {
 	secrets, ok := o.Backend.(backend.Secrets)
@@ -87,12 +88,12 @@ func (o *Operation) makeRestorable(ctx context.Context) error {
 		return failure.Workdir(err)
 	}
 	backup, _ := tfstate.Parse(plain)
-	o.noPush = backup.Encrypted
 	compressed := tfstate.Compress(plain)
 	if len(compressed) > state.ChunkSize && !o.Steps.CanChunk(ctx) {
 		return failure.New(result.ReasonStateTooLarge, step.StatePush, fmt.Errorf("the backup has %d bytes when compressed, but %w: nothing was changed; "+
 			"use Terraform 1.6 or later or another backend, or make the state smaller", len(compressed), locking.ErrOneSecret))
 	}
+	o.noPush = backup.Encrypted || o.Locks.Outgrows(ctx, compressed)
 	err = o.Locks.Check(ctx, step.Init)
 	reason := failure.ReasonOf(err)
 	cannotBeOpened := reason == result.ReasonStateDamaged || reason == result.ReasonStateTooLarge

@@ -2,10 +2,10 @@ package push
 
 import (
 	"bytes"
-	"compress/gzip"
 	"errors"
 	"fmt"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/state"
 )
 
@@ -17,7 +17,7 @@ type File struct {
 	plain, compressed []byte
 }
 
-// NewFile checks the content of a state file, and compresses it as the kubernetes backend does. The parameter split is
+// NewFile checks the content of a state file, and compresses it for the kubernetes backend. The parameter split is
 // true if the stack's runtime can read a state from several Secrets, as Terraform can and OpenTofu cannot.
 func NewFile(plain []byte, split bool) (File, error) {
 	sum, err := state.ReadJSON(bytes.NewReader(plain))
@@ -27,13 +27,9 @@ func NewFile(plain []byte, split bool) (File, error) {
 	case sum.Lineage == "":
 		return File{}, errors.New("it has no lineage, so no runtime has saved it: give a terraform.tfstate, or what state pull prints")
 	}
-	var compressed bytes.Buffer
-	z := gzip.NewWriter(&compressed)
-	_, _ = z.Write(plain) // cannot fail in memory
-	_ = z.Close()
-	f := File{Summary: sum, Encrypted: errors.Is(err, state.Encrypted), plain: plain, compressed: compressed.Bytes()}
-	f.CompressedSize = int64(compressed.Len())
-	f.Chunks = (compressed.Len() + state.ChunkSize - 1) / state.ChunkSize
+	f := File{Summary: sum, Encrypted: errors.Is(err, state.Encrypted), plain: plain, compressed: tfstate.Compress(plain)}
+	f.CompressedSize = int64(len(f.compressed))
+	f.Chunks = (len(f.compressed) + state.ChunkSize - 1) / state.ChunkSize
 	switch {
 	case f.Chunks > state.MaxChunks || f.Chunks > 1 && f.Encrypted:
 		return File{}, fmt.Errorf("it has %d bytes when compressed, which is more than Secrets hold of such a state: keep it in another backend", f.CompressedSize)
@@ -43,3 +39,6 @@ func NewFile(plain []byte, split bool) (File, error) {
 	}
 	return f, nil
 }
+
+// SizeWarning returns a warning if the state is close to the size that OpenTofu can save, and otherwise "".
+func (f File) SizeWarning() string { return tfstate.SizeWarning(f.compressed) }

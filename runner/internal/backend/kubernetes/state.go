@@ -31,6 +31,7 @@ func (b *Backend) Inspect(ctx context.Context, dead func(*lock.Info) bool) (s ba
 		return backend.State{Writer: writer}, err
 	}
 	s.Secret, s.Chunks = b.client.Namespace()+"/"+naming.StateSecret(b.suffix, 0), scan.Used
+	s.First = scan.First
 	switch verdict := scan.Verdict(); {
 	case verdict == nil:
 		s.Unwritten = scan.Used == 0
@@ -71,6 +72,11 @@ func (b *Backend) SecretSize(ctx context.Context) int64 {
 		return 0
 	}
 	return int64(len(secret.Data[state.DataKey]))
+}
+
+func (b *Backend) SizeWarning(ctx context.Context) string {
+	data, _ := b.chunk(ctx, naming.StateSecret(b.suffix, 0)) // without the state there is nothing to warn of
+	return tfstate.SizeWarning(data)
 }
 
 func (b *Backend) Peek(ctx context.Context) (tfstate.Header, error) {

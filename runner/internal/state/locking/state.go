@@ -14,14 +14,16 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/result"
-	"github.com/captf/captf-runner/runner/state"
 )
 
 // ErrOneSecret means that a state is too large for the runtime of this run.
 var ErrOneSecret = errors.New("this runtime keeps a state in one Secret of 1 MiB")
 
 // Check returns an error unless the runtime may open the state for this step.
-func (t *Tracker) Check(ctx context.Context, name string) error {
+func (t *Tracker) Check(ctx context.Context, name string) error { return t.check(ctx, name, false) }
+
+// check is [Tracker.Check]. With mustSave, the runtime also has to be able to save the state in its own backend.
+func (t *Tracker) check(ctx context.Context, name string, mustSave bool) error {
 	state, err := t.inspect(ctx, name)
 	if err != nil {
 		return err
@@ -29,6 +31,9 @@ func (t *Tracker) Check(ctx context.Context, name string) error {
 	if err = state.Verdict; err == nil && state.Chunks > 1 && !t.steps.CanChunk(ctx) {
 		err = failure.New(result.ReasonStateTooLarge, "", fmt.Errorf(
 			"the state is in Secret %s and %d more, but %w: use Terraform 1.6 or later, or restore a smaller backup", state.Secret, state.Chunks-1, ErrOneSecret))
+	}
+	if err == nil && mustSave && t.Outgrows(ctx, state.First) {
+		err = failure.New(result.ReasonStateTooLarge, "", fmt.Errorf("the state in Secret %s %w", state.Secret, errOutgrows))
 	}
 	if err == nil {
 		return nil
@@ -77,23 +82,6 @@ func (t *Tracker) Recheck(ctx context.Context) error {
 		return fmt.Errorf("somebody may be writing the state: %s", state.Writer)
 	}
 	return cmp.Or(err, state.Advised(t.steps.Hints))
-}
-
-// pushSlack is how much larger a compressed state may get when a runtime writes it anew.
-const pushSlack = 1 << 10
-
-// Reserve creates in advance the Secrets that a push of this state would add. A runtime overwrites the first Secret
-// before it creates the next. If a quota then refused the next, the stored state would be left partly written.
-func (t *Tracker) Reserve(ctx context.Context, pushed tfstate.File) error {
-	secrets, inSecrets := t.backend.(backend.Secrets)
-	if !inSecrets {
-		return nil
-	}
-	chunks := 1 + (len(tfstate.Compress(pushed.Bytes))+pushSlack)/state.ChunkSize
-	if chunks == 1 || !t.steps.CanChunk(ctx) {
-		return nil
-	}
-	return secrets.Reserve(ctx, chunks)
 }
 
 // Replace overwrites the state's Secrets directly, under a lock that the runner takes itself. If it has taken over a

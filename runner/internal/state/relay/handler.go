@@ -12,6 +12,7 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/captf/captf-runner/internal/stored/squeeze"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/lock"
 )
@@ -87,7 +88,7 @@ func decompress(w io.Writer, compressed []byte) error {
 
 func (h *handler) save(ctx context.Context, body io.Reader) error {
 	if h.compressor == nil {
-		h.compressor = gzip.NewWriter(nil)
+		h.compressor = squeeze.NewWriter(nil)
 	}
 	h.compressed.Reset()
 	h.compressor.Reset(&h.compressed)
@@ -96,7 +97,8 @@ func (h *handler) save(ctx context.Context, body io.Reader) error {
 		return fmt.Errorf("the state has not arrived whole: %w", cmp.Or(err, io.ErrUnexpectedEOF))
 	}
 	_ = h.compressor.Close() // cannot fail in memory
-	return h.repeat(ctx, func(ctx context.Context) error { return h.state.Save(ctx, h.compressed.Bytes()) })
+	compressed := squeeze.Fit(h.compressed.Bytes(), squeeze.SecretSize)
+	return h.repeat(ctx, func(ctx context.Context) error { return h.state.Save(ctx, compressed) })
 }
 
 // lock serves a LOCK request. If the lock is held, the response names its holder, because a runtime waits for a lock
