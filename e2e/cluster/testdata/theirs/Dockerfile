@@ -1,5 +1,5 @@
 # An image as a user may have it: a distribution and OpenTofu, with nothing of this project.
-FROM ghcr.io/opentofu/opentofu:1.12.6-minimal AS runtime
+FROM ghcr.io/opentofu/opentofu:1.13.15-minimal AS runtime
 FROM docker.io/library/debian:13-slim AS distribution
 
 FROM scratch
