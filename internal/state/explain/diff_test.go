@@ -76,3 +76,17 @@ func TestDiffSaysWhichStateItCannotRead(t *testing.T) {
 		})
 	}
 }
+
+func TestDiffHidesTheValuesThatHelmRepeats(t *testing.T) {
+	const marks = `[[{"type":"get_attr","value":"values"},{"type":"index","value":{"value":0,"type":"number"}}]]`
+	release := func(serial, sensitive string) string {
+		attributes := `{"values":["hook: h-` + serial + `"],"metadata":{"revision":` + serial + `,"notes":"see h-` + serial + `","values":"{\"hook\":\"h-` + serial + `\"}"}}`
+		return document(serial, "a", resource("helm_release", `"attributes":`+attributes+`,"sensitive_attributes":`+sensitive), "")
+	}
+	for sensitive, want := range map[string]int{marks: 0, "[]": 6} {
+		text, _ := json.Marshal(diff(t, release("1001", sensitive), release("1002", sensitive)).Changed)
+		if strings.Count(string(text), "h-100") != want || !strings.Contains(string(text), `"1002"`) {
+			t.Errorf("want the revision, and %d values: %s", want, text)
+		}
+	}
+}

@@ -13,6 +13,8 @@ type guard struct {
 	// whole is true if the resource type indicates a secret, so that all of its attributes count as
 	// secret.
 	whole bool
+	// repeats is true for a Helm release with sensitive values, which its provider repeats without a mark.
+	repeats bool
 }
 
 func newGuard(r rawResource, i rawInstance) (guard, error) {
@@ -20,12 +22,13 @@ func newGuard(r rawResource, i rawInstance) (guard, error) {
 	if err != nil {
 		return guard{}, fmt.Errorf("%s: %w", i.address(r.address()), err)
 	}
-	return guard{marked: []*pathSet{newPathSet(marked)}, whole: secretName(r.Type)}, nil
+	repeats := r.Type == "helm_release" && slices.ContainsFunc(marked, func(p path) bool { return len(p) > 0 && p[0].key == "values" })
+	return guard{marked: []*pathSet{newPathSet(marked)}, whole: secretName(r.Type), repeats: repeats}, nil
 }
 
 // join returns a guard for everything that is secret according to g or o.
 func (g guard) join(o guard) guard {
-	return guard{marked: slices.Concat(g.marked, o.marked), whole: g.whole || o.whole}
+	return guard{marked: slices.Concat(g.marked, o.marked), whole: g.whole || o.whole, repeats: g.repeats || o.repeats}
 }
 
 // mark returns the marked path that contains p.
@@ -41,7 +44,16 @@ func (g guard) mark(p path) (path, bool) {
 // hides reports whether the value at p is secret.
 func (g guard) hides(p path) bool {
 	_, marked := g.mark(p)
-	return marked || g.whole || p.secret()
+	return marked || g.whole || p.secret() || g.repeats && repeatsValues(p)
+}
+
+// repeatsValues reports whether an attribute of a Helm release has its values, or what its chart makes of them.
+func repeatsValues(p path) bool {
+	if len(p) == 0 {
+		return false
+	}
+	first, last := p[0].key, p[len(p)-1].key
+	return first == "manifest" || first == "resources" || first == "metadata" && (last == "values" || last == "notes")
 }
 
 // hidesBelow reports whether the value at p contains a secret.

@@ -78,7 +78,7 @@ func (r *Redactor) add(values []string, minLine int) {
 	}
 }
 
-// String returns s with every known value replaced by [Placeholder]. If values overlap, a single
+// String returns s with every known value, and the login of every URL, replaced by [Placeholder]. If values overlap, a single
 // placeholder replaces them all, so that no part of them remains. Redacting a text again changes
 // nothing, unless a value contains a parenthesis of the placeholder.
 //
@@ -94,7 +94,7 @@ func (r *Redactor) String(s string) string {
 		}
 		s = strings.Join(parts, result.LineCut)
 	}
-	return r.known.replace(s, r.public)
+	return withoutLogins(r.known.replace(s, r.public))
 }
 
 // worthHiding reports whether a text is long and rare enough to be replaced. Surrounding white

@@ -5,7 +5,9 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/convert"
 
 	"github.com/captf/captf-runner/internal/files/hclfile"
 	"github.com/captf/captf-runner/internal/state/address"
@@ -44,6 +46,51 @@ func (r *Root) NeverDestroys(at string) (isSet bool) {
 // lifecycle returns what a resource's lifecycle blocks have for an argument, with those of override files last. It also
 // returns the start of the addresses in the resource's module.
 func (r *Root) lifecycle(at, argument string) (module string, values []hcl.Expression) {
+	module, bodies := r.bodies(at)
+	for _, body := range bodies {
+		content, _, _ := body.PartialContent(metaBlocks)
+		for _, block := range content.Blocks {
+			if value := hclfile.Argument(block.Body, argument); value != nil {
+				values = append(values, value)
+			}
+		}
+	}
+	return module, values
+}
+
+// Written returns the strings that stand in an argument of the resource at an address, outside any call of sensitive.
+// Call it after init.
+func (r *Root) Written(at, argument string) (texts []string) {
+	_, bodies := r.bodies(at)
+	for _, body := range bodies {
+		expr, isNative := hclfile.Argument(body, argument).(hclsyntax.Expression)
+		if !isNative {
+			continue
+		}
+		var secret hcl.Range // the outermost call of sensitive that has begun
+		hclsyntax.VisitAll(expr, func(node hclsyntax.Node) hcl.Diagnostics {
+			if secret.Overlaps(node.Range()) {
+				return nil
+			}
+			switch node := node.(type) {
+			case *hclsyntax.FunctionCallExpr:
+				if strings.TrimPrefix(node.Name, "core::") == "sensitive" {
+					secret = node.Range()
+				}
+			case *hclsyntax.LiteralValueExpr:
+				if text, err := convert.Convert(node.Val, cty.String); err == nil && text.IsKnown() && !text.IsNull() {
+					texts = append(texts, text.AsString())
+				}
+			}
+			return nil
+		})
+	}
+	return texts
+}
+
+// bodies returns the blocks of the resource at an address, with those of override files last. It also returns the start
+// of the addresses in the resource's module.
+func (r *Root) bodies(at string) (module string, bodies []hcl.Body) {
 	if r.resources == nil {
 		r.resources = map[string]hcl.Blocks{}
 	}
@@ -59,17 +106,11 @@ func (r *Root) lifecycle(at, argument string) (module string, values []hcl.Expre
 		}
 	}
 	for _, resource := range r.resources[module] {
-		if !slices.Equal(resource.Labels, names) {
-			continue
-		}
-		content, _, _ := resource.Body.PartialContent(metaBlocks)
-		for _, block := range content.Blocks {
-			if value := hclfile.Argument(block.Body, argument); value != nil {
-				values = append(values, value)
-			}
+		if slices.Equal(resource.Labels, names) {
+			bodies = append(bodies, resource.Body)
 		}
 	}
-	return module, values
+	return module, bodies
 }
 
 // resourceIn returns the type and the name with which a reference starts.
