@@ -24,7 +24,7 @@ func (c Config) Print(out io.Writer, state, asked, staleLock string) error {
 		for i, word := range words {
 			words[i] = strings.Replace(word, "-backend-config="+c.Dir.Path+"/", "-backend-config="+asked+"/", 1)
 		}
-		fmt.Fprintln(w, shell.Join(words...))
+		fmt.Fprintln(w, shell.JoinLiteral(words...))
 	}
 	if c.Approval.Policy != "" {
 		fmt.Fprintln(w, "a plan with changes has to pass", c.Approval.Policy)
