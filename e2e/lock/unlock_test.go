@@ -36,7 +36,7 @@ func testForceUnlock(t *testing.T, f *harness.Fixture) {
 		o := f.Must(t, 0, "refresh", "--force-unlock", harness.StaleID, "--lock-timeout", "0")
 		harness.WantUnlock(t, o, result.OutcomeReleased)
 		harness.WantFree(t, f, o)
-		if got, want := harness.Steps(calls.Calls(t)), f.UnlockSteps("init", "force-unlock", "apply"); got != want {
+		if got, want := harness.Steps(calls.Calls(t)), f.UnlockSteps("init", "force-unlock", "state", "apply"); got != want {
 			t.Errorf("commands %q, want %q: nothing may come between init and force-unlock", got, want)
 		}
 	})

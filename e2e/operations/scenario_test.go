@@ -71,7 +71,7 @@ var life = []row{
 		check: func(t *testing.T, o harness.Outcome) { harness.WantChanges(t, o, result.Changes{Add: 1, Change: 1}) },
 	},
 	{
-		name: "refresh", op: "refresh", steps: "init apply-refresh-only", state: harness.Both,
+		name: "refresh", op: "refresh", steps: "init state-pull apply-refresh-only", state: harness.Both,
 		prepare: func(t *testing.T, f *harness.Fixture) {
 			harness.Overwrite(t, filepath.Join(f.Files, "first"), "by hand again")
 		},
@@ -157,7 +157,7 @@ var life = []row{
 		},
 	},
 	{
-		name: "destroy", op: "destroy", steps: "init destroy", state: []string{},
+		name: "destroy", op: "destroy", steps: "init state-pull destroy", state: []string{},
 		prepare: func(t *testing.T, f *harness.Fixture) { harness.Remove(t, filepath.Join(f.Config, "broken.tf")) },
 		check:   func(t *testing.T, o harness.Outcome) { harness.WantChanges(t, o, result.Changes{Destroy: 1}) },
 	},

@@ -83,7 +83,7 @@ type Output struct {
 	// runtime does so once it has saved its state or has said that it cannot. One that crashes or
 	// is killed does not, whatever its exit code.
 	Concluded bool
-	// TooLarge is true if the step was asked to end because of [Runtime.MaxPlanned].
+	// TooLarge is true if the step was asked to end because of [Runtime.MaxPlanned] or [Runtime.Halt].
 	TooLarge bool
 	// State is the state that the runtime printed because it could not save it anywhere.
 	State []byte

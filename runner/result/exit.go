@@ -69,7 +69,7 @@ func (e *Error) exitCode() int {
 	switch e.Reason {
 	case ReasonUsage:
 		return ExitUsage
-	case ReasonStateDamaged, ReasonStateTooLarge, ReasonRecovery, ReasonDeclined, ReasonCopy:
+	case ReasonStateDamaged, ReasonStateTooLarge, ReasonRecovery, ReasonDeclined, ReasonCopy, ReasonWrongPlace:
 		return ExitPerson
 	case ReasonLocked, ReasonRegistry, ReasonBackend, ReasonDeadline:
 		return ExitRetry
@@ -79,3 +79,7 @@ func (e *Error) exitCode() int {
 	}
 	return ExitFailed
 }
+
+// ReasonWrongPlace: the providers seem to work in another account, region or cluster than the state's objects are in.
+// The run changed nothing, unless its message says that it could not be stopped in time.
+const ReasonWrongPlace Reason = "wrong-place"

@@ -31,6 +31,7 @@ func (p Plan) Summary() string {
 	return cmp.Or(listCounts([]count{
 		{p.Create, "to create"}, {p.Update, "to update"}, {p.Replace, "to replace"}, {p.Delete, "to delete"},
 		{p.Import, "to import"}, {p.Move, "to move"}, {p.Forget, "to forget"}, of(p.OutputChanges, "output", "to change"), of(p.Actions, "action", "to invoke"),
+		of(p.Elsewhere, "object", "perhaps in another account or cluster"),
 	}), "no changes")
 }
 
@@ -92,5 +93,5 @@ func listCounts(counts []count) string {
 
 // Empty reports whether the plan changes nothing, so that it needs no approval.
 func (p Plan) Empty() bool {
-	return p.Create+p.Update+p.Replace+p.Delete+p.OutputChanges+p.Import+p.Move+p.Forget+p.Actions == 0
+	return p.Create+p.Update+p.Replace+p.Delete+p.OutputChanges+p.Import+p.Move+p.Forget+p.Actions+p.Elsewhere == 0
 }

@@ -15,11 +15,21 @@ type Object struct {
 	// ProviderInstance is the address of the object's provider, with the instance key. It is set only if the provider
 	// has for_each.
 	ProviderInstance string
+	// Provider is the address of the object's provider configuration, with or without an instance key.
+	Provider string
+
+	dependencies json.RawMessage
 
 	// The provider's address, the schema version and the identity schema version, joined for [ChangesFormat] to
 	// compare.
 	format      string
 	hasIdentity bool
+}
+
+// Dependencies returns the addresses of the resources that the object depends on, directly or through others.
+func (o Object) Dependencies() (addresses []string) {
+	_ = json.Unmarshal(o.dependencies, &addresses) // it may have none
+	return addresses
 }
 
 // Objects returns all objects and data sources of a state, deposed objects included.
@@ -32,6 +42,7 @@ func Objects(state []byte) (all []Object, err error) {
 		for _, i := range r.instances {
 			all = append(all, Object{
 				Address: r.addressOf(i), Deposed: i.text("deposed"), Data: r.mode == "data", Attributes: i["attributes"], ProviderInstance: i.text("provider"),
+				Provider: cmp.Or(i.text("provider"), r.fields.text("provider")), dependencies: i["dependencies"],
 				format:      r.fields.text("provider") + i.text("provider") + string(i["schema_version"]) + "/" + cmp.Or(string(i["identity_schema_version"]), "0"),
 				hasIdentity: cmp.Or(string(i["identity"]), "null") != "null",
 			})

@@ -55,7 +55,8 @@ func Encode[T any](content T) []byte {
 
 // Stored returns the stored form of the record, or nil if it is empty and needs no Secret.
 func (r *Ledger) Stored() []byte {
-	if len(r.Used) == 0 && r.Generation == 0 && r.Last == nil && len(r.CutOff) == 0 && len(r.Actions) == 0 && len(r.PlanNotes) == 0 && r.WriteOnly == nil {
+	if len(r.Used) == 0 && r.Generation == 0 && r.Last == nil && len(r.CutOff) == 0 && len(r.Actions) == 0 && len(r.PlanNotes) == 0 && r.WriteOnly == nil &&
+		r.Whereabouts.IsZero() {
 		return nil
 	}
 	return Encode(r)

@@ -37,7 +37,7 @@ func Judge(r *result.Result) (verdict, reason, message string) {
 		// This case and the next three count as failed, and not as an unsaved state. Here nothing is unsaved, and the
 		// launcher checks for itself whether the state has been repaired.
 	case r.State == nil && reason == string(result.ReasonRecovery):
-	case reason == string(result.ReasonCopy):
+	case reason == string(result.ReasonCopy), r.State == nil && reason == string(result.ReasonWrongPlace):
 	// not Blocked, which means that nothing has changed: the Job's first pod has made changes
 	case reason == jobmark.ReasonResumed:
 	case r.ExitCode() == result.ExitPerson && !refused:

@@ -1,0 +1,285 @@
+//go:build matrix
+
+package review
+
+import (
+	"bytes"
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/stored/journal"
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+const threeConfigMaps = `
+provider "kubernetes" { config_path = %q }
+resource "kubernetes_config_map_v1" "a" {
+  count = 3
+  metadata {
+    namespace = %q
+    name      = "a-${count.index}"
+  }
+}
+output "uids" { value = kubernetes_config_map_v1.a[*].metadata[0].uid }
+`
+
+// cluster is a namespace of an API server, behind an address of its own.
+type cluster struct {
+	server              *kubetest.Server
+	namespace           string
+	address, kubeconfig string
+	// The cluster waits with its next read until the provider gives that up, so that no signal can come too late.
+	awaitsHalt atomic.Bool
+	// The cluster carries out each create, but does not answer. unanswered counts them.
+	isSilent   atomic.Bool
+	unanswered atomic.Int32
+}
+
+func newCluster(t *testing.T, server *kubetest.Server, namespace string) *cluster {
+	c := &cluster{server: server, namespace: namespace}
+	forward := server.Forward(t)
+	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Method == http.MethodPost && c.isSilent.Load():
+			forward.ServeHTTP(httptest.NewRecorder(), r)
+			c.unanswered.Add(1)
+			<-r.Context().Done()
+			return
+		case c.awaitsHalt.CompareAndSwap(true, false):
+			select {
+			case <-r.Context().Done():
+			case <-time.After(2 * time.Second): // the provider does not cancel each kind of read
+			}
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	t.Cleanup(proxy.Close)
+	access := server.Kubeconfig(t, namespace, []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"*"}}})
+	c.address, c.kubeconfig = proxy.Listener.Addr().String(), kubetest.Redirect(t, access, proxy.URL, proxy.Certificate())
+	return c
+}
+
+// objects returns the UIDs of the ConfigMaps, by name.
+func (c *cluster) objects(t *testing.T) map[string]types.UID {
+	t.Helper()
+	list, err := c.server.Clientset().CoreV1().ConfigMaps(c.namespace).List(t.Context(), metav1.ListOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string]types.UID{}
+	for _, m := range list.Items {
+		all[m.Name] = m.UID
+	}
+	return all
+}
+
+// addNamesakes gives a stranger ConfigMaps with the names of the stack's.
+func (c *cluster) addNamesakes(t *testing.T) {
+	for i := range 3 {
+		if _, err := c.server.Clientset().CoreV1().ConfigMaps(c.namespace).Create(t.Context(), &corev1.ConfigMap{Name: fmt.Sprint("a-", i)}, metav1.CreateOptions{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func (c *cluster) wipe(t *testing.T) {
+	if err := c.server.Clientset().CoreV1().ConfigMaps(c.namespace).DeleteCollection(t.Context(), metav1.DeleteOptions{}, metav1.ListOptions{}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// twoClusters is a stack whose provider has a login for home, and can get one for other.
+type twoClusters struct {
+	*harness.Fixture
+	kube        *harness.Kubernetes
+	home, other *cluster
+}
+
+func newTwoClusters(t *testing.T, runtime tools.Runtime, second *kubetest.Server) *twoClusters {
+	f, k := harness.ClusterFixture(t, runtime)
+	namespace := k.Object.Namespace
+	if _, err := second.Clientset().CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{Name: namespace}, metav1.CreateOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	s := &twoClusters{f, k, newCluster(t, k.Server, namespace), newCluster(t, second, namespace)}
+	f.Mirror = tools.Providers(t)
+	f.Write(t, "terraform.tfvars.json", "{}")
+	f.Write(t, "main.tf", fmt.Sprintf(threeConfigMaps, filepath.Join(f.Dir, "kubeconfig"), namespace))
+	s.logIn(t, s.home)
+	return s
+}
+
+// logIn changes the login, as the rotation of a Secret does. The root module and its variables stay the same.
+func (s *twoClusters) logIn(t *testing.T, c *cluster) {
+	text, err := os.ReadFile(c.kubeconfig)
+	if err != nil {
+		t.Fatal(err)
+	}
+	harness.Overwrite(t, filepath.Join(s.Dir, "kubeconfig"), string(text))
+}
+
+// wantStop checks that an operation names both clusters, and changes neither of them, nor the state.
+func (s *twoClusters) wantStop(t *testing.T, op string, flags ...string) harness.Outcome {
+	t.Helper()
+	state, home, other := s.kube.State(t), s.home.objects(t), s.other.objects(t)
+	o := s.Run(t, op, flags...)
+	if o.Result == nil || o.Result.ExitCode() != result.ExitPerson || o.Result.Error.Reason != result.ReasonWrongPlace {
+		t.Fatalf("%s %q does not stop\n%s", op, flags, o)
+	}
+	wantText(t, o.Result.Error.Tail, "is "+s.other.address+", but was "+s.home.address, "correct the login")
+	if !bytes.Equal(state, s.kube.State(t)) || !maps.Equal(home, s.home.objects(t)) || !maps.Equal(other, s.other.objects(t)) || s.kube.Holder(t) != "" {
+		t.Fatalf("%s %q has changed something, or left its lock\n%s", op, flags, o)
+	}
+	return o
+}
+
+func (s *twoClusters) wantSteps(t *testing.T, op, steps string, flags ...string) harness.Outcome {
+	t.Helper()
+	o := s.Must(t, 0, op, flags...)
+	if o.Steps() != steps {
+		t.Errorf("%s has the steps %q, want %q\n%s", op, o.Steps(), steps, o)
+	}
+	return o
+}
+
+func TestLoginForAnotherCluster(t *testing.T) {
+	t.Parallel()
+	second := kubetest.Start(t)
+	for name, test := range map[string]func(*testing.T, *twoClusters){
+		"stops": stopsInAnotherCluster, "approved": movesWithAnApproval, "unattended": needsNobody, "killed": recoversOnlyAtHome, "encrypted": stopsWithAnEncryptedPlan,
+	} {
+		t.Run(name, func(t *testing.T) {
+			runtimes := tools.EitherRuntime(t)
+			if name == "encrypted" {
+				runtimes = []tools.Runtime{tools.Default(t, "tofu").Runtime}
+			}
+			for _, runtime := range runtimes {
+				t.Run(runtime.Name, func(t *testing.T) { test(t, newTwoClusters(t, runtime, second)) })
+			}
+		})
+	}
+}
+
+func stopsInAnotherCluster(t *testing.T, s *twoClusters) {
+	s.wantSteps(t, "apply", "init apply")
+	s.logIn(t, s.other)
+	s.other.awaitsHalt.Store(true)
+	s.wantStop(t, "apply")
+	s.wantStop(t, "refresh")
+	s.wantStop(t, "drift", "--dialect=captf")
+	s.other.addNamesakes(t)
+	s.wantStop(t, "destroy")
+	s.wantStop(t, "destroy", "--target=kubernetes_config_map_v1.a[0]")
+
+	s.logIn(t, s.home)
+	harness.WantChanges(t, s.wantSteps(t, "destroy", "init plan show-json destroy"), result.Changes{Destroy: 3})
+}
+
+func movesWithAnApproval(t *testing.T, s *twoClusters) {
+	key := "--plan-key-file=" + s.PlanKey(t)
+	s.Must(t, 0, "apply")
+	atHome := s.Must(t, 0, "plan", "--destroy", key).Result.Plan
+	s.logIn(t, s.other)
+	s.other.addNamesakes(t)
+	s.wantStop(t, "destroy", key, "--expect-plan", atHome.Hash)
+
+	s.other.wipe(t)
+	o := s.Must(t, 0, "plan", "--destroy", key)
+	if p := o.Result.Plan; p.Empty() {
+		t.Errorf("the plan is %+v, and at home %+v", p, atHome)
+	}
+	wantText(t, o.Stderr, "may be for the wrong place", s.home.address)
+
+	moving := s.Must(t, 0, "plan", key).Result.Plan
+	s.wantStop(t, "apply", "--guard-deletes")
+	s.Must(t, 0, "apply", key, "--expect-plan", moving.Hash)
+	s.Must(t, 0, "destroy")
+	if home, other := s.home.objects(t), s.other.objects(t); len(home) != 3 || len(other) != 0 {
+		t.Errorf("left: %v at home, and %v in the other cluster", home, other)
+	}
+}
+
+func needsNobody(t *testing.T, s *twoClusters) {
+	s.Must(t, 0, "apply")
+	s.home.wipe(t)
+	o := s.wantSteps(t, "refresh", "init plan apply-refresh-only")
+	if wantText(t, o.Stdout+o.Stderr, "forgotten=3"); len(harness.ParseState(t, s.kube.State(t)).Addresses()) > 0 {
+		t.Errorf("the refresh is not saved\n%s", o)
+	}
+	s.wantSteps(t, "refresh", "init plan apply-refresh-only") // it has nothing to save
+	s.wantSteps(t, "apply", "init apply")
+
+	for _, steps := range []string{"init apply plan apply", "init plan apply"} {
+		tunnel := newCluster(t, s.home.server, s.home.namespace)
+		tunnel.awaitsHalt.Store(true)
+		s.logIn(t, tunnel)
+		s.wantSteps(t, "apply", steps)
+	}
+	s.home.wipe(t)
+	harness.WantChanges(t, s.Must(t, 0, "destroy"), result.Changes{NotFound: 3})
+}
+
+// The first apply is killed, so only its journal knows the place.
+func recoversOnlyAtHome(t *testing.T, s *twoClusters) {
+	nextJob := func() []string {
+		return []string{"--workdir", filepath.Join(s.Dir, rand.Text()[:6]), "--force-unlock", s.kube.Holder(t), "--adopt-by-name"}
+	}
+	s.home.isSilent.Store(true)
+	l := s.Start(t, "apply")
+	l.Await(t, "the journal has the creates and the place", func() bool {
+		hasAll := func(r journal.Run) bool { return !r.Busy && len(r.Places) > 0 }
+		return s.home.unanswered.Load() == 3 && slices.ContainsFunc(s.kube.Journal(t).Runs, hasAll)
+	})
+	l.KillPod(t)
+	s.home.isSilent.Store(false)
+	made := s.home.objects(t)
+
+	s.logIn(t, s.other)
+	s.wantStop(t, "apply", nextJob()...)
+	s.other.addNamesakes(t)
+	s.wantStop(t, "destroy", nextJob()[:4]...)
+
+	s.logIn(t, s.home)
+	o := s.Must(t, 0, "apply", nextJob()...)
+	if harness.WantChanges(t, o, result.Changes{}); !maps.Equal(made, s.home.objects(t)) {
+		t.Errorf("the objects are not those of the killed apply\n%s", o)
+	}
+}
+
+func stopsWithAnEncryptedPlan(t *testing.T, s *twoClusters) {
+	s.Write(t, "encryption.tf", `
+terraform {
+  encryption {
+    key_provider "pbkdf2" "k" {
+      passphrase = "a passphrase of some length"
+      iterations = 200000
+    }
+    method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
+    state { method = method.aes_gcm.m }
+    plan { method = method.aes_gcm.m }
+  }
+}`)
+	s.Must(t, 0, "apply")
+	s.logIn(t, s.other)
+	s.other.addNamesakes(t)
+	s.wantStop(t, "destroy")
+	s.logIn(t, newCluster(t, s.home.server, s.home.namespace))
+	harness.WantChanges(t, s.Must(t, 0, "destroy"), result.Changes{Destroy: 3})
+}

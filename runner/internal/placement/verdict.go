@@ -1,0 +1,128 @@
+package placement
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// MinLost is how many objects of a provider configuration have to be lost, before that alone is a reason for doubt.
+const MinLost = 3
+
+// Doubt says why a run seems to be in the wrong place. It is zero if the run may go on.
+type Doubt struct {
+	Why     string   // a clause that names both places, if they are known
+	Objects []string // the addresses of the objects that may be elsewhere
+}
+
+// Count returns how many objects may be elsewhere. It is 0 only if there is no doubt.
+func (d Doubt) Count() int {
+	if d.Why == "" {
+		return 0
+	}
+	return max(len(d.Objects), 1)
+}
+
+// Facts is what [Judge] goes by.
+type Facts struct {
+	// Recorded has the places of the last apply, and Seen those of this run's plan.
+	Recorded, Seen Places
+	Objects        []Object
+	// CountsLosses is true if the loss of all objects is a reason for doubt, unless the run is known to be in the recorded
+	// place. It must be false for an apply, whose job it is to repair a stack that somebody has wiped.
+	CountsLosses bool
+}
+
+// Judge gives the verdict on a plan. Each provider configuration is judged by its own objects.
+func Judge(f Facts) (d Doubt) {
+	for _, c := range byConfiguration(f.Objects) {
+		own := f.judge(c)
+		if d.Why == "" {
+			d.Why = own.Why
+		}
+		d.Objects = append(d.Objects, own.Objects...)
+	}
+	return d
+}
+
+func (f Facts) judge(c configuration) Doubt {
+	if c.isProven() || c.isHosted() {
+		return Doubt{}
+	}
+	lost := c.addresses(Object.isLost)
+	misses := fmt.Sprintf("the provider %s misses %d of its %d objects", c.provider(), len(lost), len(c))
+	for _, m := range f.Recorded.moves(f.Seen, kindsOf(c.provider())) {
+		if len(lost) > 0 {
+			return Doubt{m.String() + " in the last apply, and " + misses, lost}
+		}
+		// These providers find an object where its stored ID says, and would create the next one in the new place.
+		if left := c.addresses(func(o Object) bool { return o.isIn(m.gone) }); len(left) > 0 && isInIDs(m.kind) {
+			return Doubt{m.String() + " in the last apply, and the state has objects there", left}
+		}
+	}
+	if f.CountsLosses && len(lost) == len(c) && len(lost) >= MinLost && !f.Recorded.areAllIn(f.Seen, c.provider()) {
+		return Doubt{misses + ", and nothing shows that it works where the last apply did", lost}
+	}
+	return Doubt{}
+}
+
+// isInIDs reports whether a kind of place is that of the login, and objects name it. Google's log names only the
+// projects of the objects themselves.
+func isInIDs(kind string) bool { return kind == Account || kind == Region || kind == Subscription }
+
+// Applied is what the events of an apply show, whose plan nobody could judge before it was carried out.
+type Applied struct {
+	Recorded, Seen Places
+	// Read has the addresses of the real objects that it has refreshed. The value is true if the object was missing, or
+	// has changed.
+	Read map[string]bool
+}
+
+// JudgeApplied gives the verdict on such an apply. The UIDs from before it are gone, so any change may be another UID.
+func JudgeApplied(a Applied) Doubt {
+	for _, m := range a.Recorded.moves(a.Seen, kinds) {
+		objects := slices.DeleteFunc(slices.Sorted(maps.Keys(a.Read)), func(at string) bool {
+			return !slices.Contains(kindsOf(providerOf(at)), m.kind) || !a.Read[at] && !isInIDs(m.kind)
+		})
+		if len(objects) > 0 {
+			return Doubt{m.String() + " in the last apply", objects}
+		}
+	}
+	return Doubt{}
+}
+
+// Create is a create that an earlier run has not finished, and on which a recovery is about to decide.
+type Create struct {
+	Address string
+	// Places are those of the earlier run.
+	Places Places
+	// Settings has the resources from which its provider is configured.
+	Settings []string
+	// IsProven is true if the recovery has found an object whose identifier occurs in no other place.
+	IsProven bool
+}
+
+// IsUnseen reports whether it is known where the create was made, but not where its provider works now.
+func (c Create) IsUnseen(seen Places) bool {
+	return c.Places.has(providerOf(c.Address)) && !seen.has(providerOf(c.Address))
+}
+
+// JudgeCreates gives the verdict on a recovery. In another place it would take a create for absent, or a stranger's
+// object for that of the create. The argument objects may be nil, which only leads to more doubt.
+func JudgeCreates(creates []Create, seen Places, objects []Object) (d Doubt) {
+	proven := len(slices.DeleteFunc(byConfiguration(objects), func(c configuration) bool { return !c.isProven() }))
+	if slices.ContainsFunc(creates, func(c Create) bool { return c.IsProven && providerOf(c.Address) == "kubernetes" }) {
+		proven = max(proven, 1)
+	}
+	for _, c := range creates {
+		provider := providerOf(c.Address)
+		moves := c.Places.moves(seen, kindsOf(provider))
+		// Nothing says which of several clusters the create was in, so each needs its proof.
+		hasOnlyNewAddress := provider == "kubernetes" && proven >= len(c.Places[Server])
+		isHosted := slices.ContainsFunc(c.Settings, func(at string) bool { return isHost(at, provider) })
+		if len(moves) > 0 && !c.IsProven && !hasOnlyNewAddress && !isHosted {
+			d = Doubt{moves[0].String() + " in the interrupted run", append(d.Objects, c.Address)}
+		}
+	}
+	return d
+}
