@@ -264,22 +264,52 @@ func recoversOnlyAtHome(t *testing.T, s *twoClusters) {
 }
 
 func stopsWithAnEncryptedPlan(t *testing.T, s *twoClusters) {
-	s.Write(t, "encryption.tf", `
-terraform {
-  encryption {
-    key_provider "pbkdf2" "k" {
-      passphrase = "a passphrase of some length"
-      iterations = 200000
-    }
-    method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
-    state { method = method.aes_gcm.m }
-    plan { method = method.aes_gcm.m }
-  }
-}`)
+	s.Write(t, "encryption.tf", encryptedPlans)
 	s.Must(t, 0, "apply")
 	s.logIn(t, s.other)
 	s.other.addNamesakes(t)
 	s.wantStop(t, "destroy")
 	s.logIn(t, newCluster(t, s.home.server, s.home.namespace))
 	harness.WantChanges(t, s.Must(t, 0, "destroy"), result.Changes{Destroy: 3})
+}
+
+// No log says where the test provider works, so only the loss of all its objects counts.
+func TestLossOfAllObjectsOnEveryVersion(t *testing.T) {
+	for _, release := range tools.Sample(t, tools.Releases(t)) {
+		t.Run(release.String(), func(t *testing.T) {
+			t.Parallel()
+			f := harness.New(t, release.Runtime, harness.NewStatesrv)
+			f.Write(t, "main.tf", probeHead+`
+resource "probe_file" "a" {
+  count   = 3
+  path    = "${var.files}/${count.index}"
+  content = "x"
+}
+check "never" {
+  assert {
+    condition     = var.files == ""
+    error_message = "It fails."
+  }
+}`)
+			f.Must(t, 0, "apply")
+			if o := f.Must(t, 0, "refresh"); o.Result.FailedChecks != 1 {
+				t.Errorf("want one failed check\n%s", o)
+			}
+			harness.Overwrite(t, f.Files+"/0", "by hand")
+			o := f.Must(t, 0, "refresh")
+			state := f.Backend.State(t)
+			if wantText(t, o.Stderr, "changed=1"); !bytes.Contains(state, []byte("by hand")) || o.Steps() != "init state-pull plan apply-refresh-only" {
+				t.Errorf("the refresh has not saved its plan\n%s", o)
+			}
+			for _, name := range []string{"/0", "/1", "/2"} {
+				harness.Remove(t, f.Files+name)
+			}
+			for _, op := range []string{"refresh", "destroy"} {
+				if o := f.Must(t, result.ExitPerson, op); o.Result.Error.Reason != result.ReasonWrongPlace || !bytes.Equal(state, f.Backend.State(t)) {
+					t.Errorf("the %s has not stopped\n%s", op, o)
+				}
+			}
+			harness.WantChanges(t, f.Must(t, 0, "apply"), result.Changes{Add: 3})
+		})
+	}
 }
