@@ -237,3 +237,24 @@ func TestRetryOfAnUpdateLooksOnlyInTheRightPlace(t *testing.T) {
 		s.wantSteps("import-plan plan")
 	})
 }
+
+// Only the runtime can read these plans, and it shows none of the ConfigMaps.
+func TestApprovalCoversAMoveOnlyIfItsPlanHadTheDoubt(t *testing.T) {
+	inBubble(t, "", func(t *testing.T) {
+		s := newPlacedStack(t, "home")
+		s.Pending = []string{dependent}
+		s.approve()
+		s.server = "other"
+		s.wantWrongPlace(naming.Apply)
+
+		s.server = "home"
+		s.kill()
+		s.server = "other"
+		s.wantWrongPlace(naming.Apply) // although the plan is the rest of the approved one
+
+		s.approve()
+		s.kill()
+		s.apply(0, "An earlier run has begun the approved plan")
+		s.wantApplied(dependent)
+	})
+}
