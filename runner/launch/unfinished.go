@@ -96,7 +96,7 @@ func (b *booking) keepUnfinished(ctx context.Context, config rootstore.ConfigSec
 	}
 	res := apply.result()
 	if list != nil && list.Root != nil { // the result may be lost or shortened
-		res = &result.Result{Commit: list.Root.Commit, Ephemeral: list.Root.Ephemeral, Providers: list.Root.Providers}
+		res = &result.Result{Commit: list.Root.Commit, Ephemeral: list.Root.Ephemeral, Providers: list.Root.Providers, Modules: list.Root.Modules}
 	}
 	next, err := recordOf(ctx, b.roots, config, res)
 	if next == nil {

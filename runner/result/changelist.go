@@ -29,6 +29,7 @@ type RootFacts struct {
 	Commit    string            `json:"commit,omitempty"`
 	Ephemeral []string          `json:"ephemeral,omitempty"`
 	Providers map[string]string `json:"providers,omitempty"`
+	Modules   string            `json:"modules,omitempty"`
 }
 
 // Encode returns the list as JSON with as many resources as fit into limit bytes. It sets Version,

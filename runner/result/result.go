@@ -35,6 +35,8 @@ type Result struct {
 	Ephemeral []string `json:"ephemeral,omitempty"`
 	// Providers has the versions of an apply's providers by source, such as registry.opentofu.org/hashicorp/aws.
 	Providers map[string]string `json:"providers,omitempty"`
+	// Modules has digests of the modules that an apply of captf launch has downloaded. Other programs should not read it.
+	Modules string `json:"modules,omitempty"`
 	// Targeted is true if the operation was limited to some resources. Its success says nothing
 	// about the others.
 	Targeted bool `json:"targeted,omitempty"`

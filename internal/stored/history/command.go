@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -34,4 +35,14 @@ func (r Run) kind() string {
 		return string(r.Op)
 	}
 	return strings.Join(names, ",")
+}
+
+// EditOf returns the command of an exec that gives an object a new address in the state, or else "". An earlier root
+// module may lack that address, and would then delete the object. scope may be nil.
+func EditOf(op naming.Op, scope *naming.Scope) string {
+	c, err := statecmd.Of(op, scope)
+	if err != nil || !c.Edits || c.Destination() == "" {
+		return ""
+	}
+	return c.Name
 }

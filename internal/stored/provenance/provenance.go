@@ -1,0 +1,96 @@
+// Package provenance has the rule that keeps an apply without an approval from destroying resources because its inputs
+// come from the wrong place, such as an old checkout or another environment's variables. It makes no requests.
+//
+// The launcher records the [Source] of each apply, and [Compare] gives the next one a [Doubt]. The runner then lets the
+// plan decide, with [Doubt.Stop].
+package provenance
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Source is the stored format of where the inputs of an apply came from. It has no value of a variable.
+type Source struct {
+	// Folder is the path of an uploaded root module in its repository.
+	Folder string `json:"folder,omitempty"`
+	// Commit is the commit of that folder, and Changed is true if its files differed from the commit's.
+	Commit  string `json:"commit,omitempty"`
+	Changed bool   `json:"changed,omitempty"`
+	// Ancestors has the beginnings of the commits before Commit, newest first. A clone that was not pulled lacks Commit,
+	// so only this list shows that it is behind.
+	Ancestors []string `json:"ancestors,omitempty"`
+	// Place identifies a root module that has no Commit: a folder on one machine, a git URL, or a path in an image.
+	Place string `json:"place,omitempty"`
+	// Files has the files of --var-file.
+	Files []File `json:"files,omitempty"`
+}
+
+// File is a file with variables.
+type File struct {
+	// Name is empty for a pipe or a temporary file, which has another name each time.
+	Name string   `json:"name,omitempty"`
+	Sets []string `json:"sets,omitempty"`
+}
+
+// MaxAncestors is the most commits in [Source.Ancestors], and abbreviated is the length of each.
+const MaxAncestors, abbreviated = 400, 10
+
+func short(commit string) string { return commit[:min(len(commit), abbreviated)] }
+
+func (s Source) descendsFrom(commit string) bool {
+	return commit != "" && slices.Contains(s.Ancestors, short(commit))
+}
+
+// WithAncestors returns s with these ancestors. A shallow clone knows only the parents of its commit. So if they lead
+// to the source of the last apply, the ancestors of that are added.
+func (s Source) WithAncestors(commits []string, last Source) Source {
+	s.Ancestors = nil
+	add := func(commits []string) {
+		for _, commit := range commits {
+			if !s.descendsFrom(commit) && len(s.Ancestors) < MaxAncestors {
+				s.Ancestors = append(s.Ancestors, short(commit))
+			}
+		}
+	}
+	add(commits)
+	if s.Commit == last.Commit || s.descendsFrom(last.Commit) {
+		add(last.Ancestors)
+	}
+	return s
+}
+
+// Encode returns the source as JSON.
+func (s Source) Encode() string {
+	text, _ := json.Marshal(s) // cannot fail for these types
+	return string(text)
+}
+
+// Decode is the inverse of [Source.Encode]. For any other text it returns the zero Source, which shows nothing.
+func Decode(text string) (s Source) {
+	if json.Unmarshal([]byte(text), &s) != nil {
+		return Source{}
+	}
+	return s
+}
+
+// Modules maps the name of each downloaded module to a digest of its name and its files.
+type Modules map[string]string
+
+// Encode returns the digests alone, which fit into a result.
+func (m Modules) Encode() string {
+	return strings.Join(slices.Sorted(maps.Values(m)), " ")
+}
+
+// changedSince returns the names of the modules whose digests are not in a text of [Modules.Encode].
+func (m Modules) changedSince(encoded string) (names []string) {
+	before := strings.Fields(encoded)
+	for _, name := range slices.Sorted(maps.Keys(m)) {
+		if !slices.Contains(before, m[name]) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
