@@ -66,7 +66,7 @@ func (s *store) put(ref string, platforms []v1.Platform, images []v1.Image) erro
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 	for i, image := range images {
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{
-			Add: image, Descriptor: v1.Descriptor{Platform: &platforms[i]},
+			Add: image, Platform: &platforms[i],
 		})
 	}
 	return s.layout.ReplaceIndex(index, same, named)
