@@ -163,7 +163,8 @@ func TestLoginForAnotherCluster(t *testing.T) {
 	t.Parallel()
 	second := kubetest.Start(t)
 	for name, test := range map[string]func(*testing.T, *twoClusters){
-		"stops": stopsInAnotherCluster, "approved": movesWithAnApproval, "unattended": needsNobody, "killed": recoversOnlyAtHome, "encrypted": stopsWithAnEncryptedPlan,
+		"stops": stopsInAnotherCluster, "approved": movesWithAnApproval, "unattended": needsNobody,
+		"late": failsIfHaltedTooLate, "killed": recoversOnlyAtHome, "encrypted": stopsWithAnEncryptedPlan,
 	} {
 		t.Run(name, func(t *testing.T) {
 			runtimes := tools.EitherRuntime(t)
@@ -260,6 +261,16 @@ func recoversOnlyAtHome(t *testing.T, s *twoClusters) {
 	o := s.Must(t, 0, "apply", nextJob()...)
 	if harness.WantChanges(t, o, result.Changes{}); !maps.Equal(made, s.home.objects(t)) {
 		t.Errorf("the objects are not those of the killed apply\n%s", o)
+	}
+}
+
+// The second shell keeps the signal from the runtime.
+func failsIfHaltedTooLate(t *testing.T, s *twoClusters) {
+	s.Stub(t, `exec sh -c 'trap : INT; "$0" "$@"; exit $?' "$REAL" "$@"`)
+	s.Must(t, 0, "apply")
+	s.logIn(t, s.other)
+	for _, text := range []string{"could not be stopped in time", "nothing was changed"} {
+		wantText(t, s.Must(t, result.ExitPerson, "apply").Result.Error.Tail, text, "but was "+s.home.address)
 	}
 }
 
