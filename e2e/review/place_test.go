@@ -203,7 +203,7 @@ func movesWithAnApproval(t *testing.T, s *twoClusters) {
 
 	s.other.wipe(t)
 	o := s.Must(t, 0, "plan", "--destroy", key)
-	if p := o.Result.Plan; p.Empty() {
+	if p := o.Result.Plan; p.Elsewhere != 3 || p.Forget != 0 || atHome.Elsewhere != 0 {
 		t.Errorf("the plan is %+v, and at home %+v", p, atHome)
 	}
 	wantText(t, o.Stderr, "may be for the wrong place", s.home.address)

@@ -79,7 +79,3 @@ func (e *Error) exitCode() int {
 	}
 	return ExitFailed
 }
-
-// ReasonWrongPlace: the providers seem to work in another account, region or cluster than the state's objects are in.
-// The run changed nothing, unless its message says that it could not be stopped in time.
-const ReasonWrongPlace Reason = "wrong-place"

@@ -71,6 +71,9 @@ const (
 	// ReasonCopy: the pod or its Job is a copy of one that a launcher has created, as after the restore of a cluster
 	// from a backup. The run changed nothing.
 	ReasonCopy Reason = "copy"
+	// ReasonWrongPlace: the providers seem to work in another account, region or cluster than the state's objects are in.
+	// The run changed nothing, unless its message says that it could not be stopped in time.
+	ReasonWrongPlace Reason = "wrong-place"
 	// ReasonUsage: a flag, an operation or a value is invalid.
 	ReasonUsage Reason = "usage"
 )
