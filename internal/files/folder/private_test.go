@@ -1,56 +1,127 @@
 package folder
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
 	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/captf/captf-runner/internal/test/filetest"
 )
 
-func TestChecksForAnApply(t *testing.T) {
+func TestPrivateFileIsLeftOutOnlyOnEvidence(t *testing.T) {
 	const (
 		unknown = `locals { a = fileset(data.a.b.dir, "*") }`
-		archive = "data \"archive_file\" \"a\" {\nsource_dir = \"app\"\n"
+		archive = "data \"archive_file\" \"a\" {\nsource_dir = \"../api\"\n"
+		skips   = archive + "excludes = [\".env\"]\n}\n"
+		program = `data "external" "a" { program = ["./a"] }`
+		remote  = `module "m" { source = "a/b/c" }`
+		stage   = track + `touch stage.tfvars`
+		api     = track + `mkdir ../api; touch ../api/.env ../api/app.py`
 	)
-	external := func(script string) string { return `data "external" "a" { program = ["sh", "-c", "` + script + `"] }` }
-	for name, row := range map[string]struct{ config, script, include, given, refusal string }{
-		"files of a shell":          {script: track + `touch .env .envrc .env.local`, refusal: `[".env" ".env.local" ".envrc"]`},
-		"without git":               {script: `touch .env stage.tfvars`, refusal: `[".env"]`},
-		"another environment":       {script: track + `touch prod.tfvars stage.tfvars.json`, given: "prod.tfvars", refusal: `["stage.tfvars.json"]`},
-		"values in a subfolder":     {script: track + `mkdir stage; touch stage/terraform.tfvars`, refusal: "stage/terraform.tfvars"},
-		"in a called module":        {config: `module "m" { source = "../../modules/m" }`, script: `: >../../modules/m/main.tf; ` + track + `touch ../../modules/m/.env`, refusal: "modules/m/.env"},
-		"behind a link":             {script: track + `touch ../../.env; ln -s ../../.env .`, refusal: "../../.env"},
-		"samples and other names":   {script: track + `touch .env.example sample.tfvars .environment`},
-		"tracked":                   {script: `touch .env stage.tfvars; ` + track},
-		"ignored":                   {script: track + `touch .env; echo .env >.terraformignore`},
-		"loaded by the runtime":     {script: track + `touch terraform.tfvars prod.tfvars; ln -s prod.tfvars a.auto.tfvars`},
-		"read by the root":          {config: `locals { a = file(".env") }`, script: track + `touch .env`},
-		"packed by the root":        {config: archive + "}", script: track + `mkdir app; touch app/.env`},
-		"excluded from the archive": {config: archive + "excludes = [\".env\"]\n}", script: track + `mkdir app; touch app/.env`, refusal: "app/.env"},
-		"confirmed":                 {script: track + `touch .env`, include: ".env"},
+	for name, row := range map[string]struct{ config, script, include, given, settings, refusal, kept, leftOut string }{
+		"files of a shell":        {script: track + `touch .env .envrc .env.local`, refusal: `[".env" ".env.local" ".envrc"]`},
+		"without git":             {script: `touch .env stage.tfvars`, refusal: `[".env"]`},
+		"in a called module":      {config: `module "m" { source = "../../modules/m" }`, script: `: >../../modules/m/main.tf; ` + track + `touch ../../modules/m/.env`, refusal: "modules/m/.env"},
+		"behind a link":           {script: track + `touch ../../.env; ln -s ../../.env .`, refusal: "../../.env"},
+		"samples and other names": {script: track + `touch .env.example sample.tfvars .environment`, kept: "sample.tfvars"},
+		"tracked":                 {script: `touch .env stage.tfvars; ` + track, kept: "stage.tfvars"},
+		"loaded by the runtime":   {script: track + `touch terraform.tfvars prod.tfvars; ln -s prod.tfvars a.auto.tfvars`, kept: "prod.tfvars"},
+		"read by the root":        {config: `locals { a = file(".env") }`, script: track + `touch .env`, kept: ".env"},
+		"read through a link":     {config: `locals { a = fileset("link", "*") }`, script: track + `mkdir d; touch d/stage.tfvars; ln -s d link`, kept: "d/stage.tfvars"},
+		"packed by the root":      {config: archive + "}", script: api, kept: "../api/.env"},
+		"confirmed":               {script: stage, include: "stage.tfvars", kept: "stage.tfvars"},
+
+		"another environment":       {script: stage + ` prod.tfvars`, given: "prod.tfvars", kept: "prod.tfvars", leftOut: "stage.tfvars"},
+		"what only that names":      {script: track + `touch ../stage.pem; echo 'key = "../stage.pem"' >stage.tfvars`, leftOut: "../stage.pem"},
+		"values in a subfolder":     {script: track + `mkdir stage; touch stage/terraform.tfvars`, leftOut: "stage/terraform.tfvars"},
+		"excluded from the archive": {config: skips, script: api, kept: "../api/app.py", leftOut: "../api/.env"},
+		"the backend's settings":    {script: stage, settings: "stage.tfvars", leftOut: "stage.tfvars"},
+		"those beside a program":    {config: program, script: stage, settings: "stage.tfvars", kept: "stage.tfvars"},
+
+		"a program may read it":           {config: program, script: stage, refusal: "stage.tfvars"},
+		"a downloaded module may":         {config: remote, script: stage, refusal: "stage.tfvars"},
+		"a program beside the archive":    {config: skips + program, script: api, refusal: "../api/.env"},
+		"a provider gets its folder":      {config: skips + `resource "image" "a" { context = "../api" }`, script: api, refusal: "../api/.env"},
+		"a provider gets the file":        {config: `resource "a" "b" { source = format("%s.tfvars", "stage") }`, script: stage, refusal: "stage.tfvars"},
+		"a path that is partly known":     {config: `locals { a = file("${data.a.b.env}.tfvars") }`, script: stage, refusal: "stage.tfvars"},
+		"a name in an unknown expression": {config: `resource "a" "b" { source = one(["stage.tfvars"]) }`, script: stage, refusal: "stage.tfvars"},
+		"a file in JSON":                  {script: `echo {} >a.tf.json; ` + stage, refusal: "stage.tfvars"},
 
 		"--include of the root confirms no private file":  {config: unknown, script: track + `touch .env`, include: ".", refusal: "does not track"},
 		"--include of a private file confirms no listing": {config: unknown, script: track + `touch .env`, include: ".env", refusal: "not known before the run"},
-
-		"a question to git":             {config: external("echo $(git rev-parse HEAD)"), script: track, refusal: "main.tf:1 asks git"},
-		"a question with a fallback":    {config: external("echo $${TAG:-$(git describe)}"), script: track},
-		"a question outside a checkout": {config: external("echo $(git rev-parse HEAD)"), script: "true"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := repository(t, row.config, row.script)
-			var o Options
-			if row.include != "" {
-				o.Include = []string{filepath.Join(dir, row.include)}
+			t.Parallel()
+			dir, _ := filepath.EvalSymlinks(repository(t, row.config, row.script))
+			paths := func(name string) []string {
+				if name == "" {
+					return nil
+				}
+				return []string{filepath.Join(dir, name)}
 			}
-			if row.given != "" {
-				o.Given = []string{filepath.Join(dir, row.given)}
-			}
+			o := Options{Include: paths(row.include), Given: paths(row.given), Settings: paths(row.settings)}
 			if _, err := o.Pack(dir); err != nil {
 				t.Errorf("a destroy is refused: %v", err)
 			}
 			o.ForApply = true
-			_, err := o.Pack(dir)
+			upload, err := o.Pack(dir)
 			if (err != nil) != (row.refusal != "") || err != nil && !strings.Contains(err.Error(), row.refusal) {
-				t.Errorf("got %v, want %q", err, row.refusal)
+				t.Fatalf("got %v, want %q", err, row.refusal)
+			}
+			// Follow the advice, for one file at a time.
+			for advised := 0; err != nil && row.include == "" && advised < 3; advised++ {
+				advice := ignoreAdvice.FindStringSubmatch(err.Error())
+				before, _ := os.ReadFile(advice[2])
+				filetest.Put(t, advice[2], string(before)+advice[1]+"\n")
+				if upload, err = o.Pack(dir); err != nil && advised == 2 {
+					t.Fatalf("the advice does not end the refusal: %v", err)
+				}
+			}
+			has := func(name string) bool { return slices.Contains(upload.Paths, filepath.Join(dir, name)) }
+			if has(cmp.Or(row.leftOut, row.refusal)) || row.kept != "" && !has(row.kept) {
+				t.Errorf("the upload has %q", upload.Paths)
+			}
+		})
+	}
+}
+
+var ignoreAdvice = regexp.MustCompile(`the line (\S+) in '?(.*\.terraformignore)`)
+
+func TestHugeConfigurationIsRefusedUnread(t *testing.T) {
+	dir := filetest.Tree(t, map[string]string{"main.tf": `locals { a = templatefile("huge.tpl", {}) }`, "huge.tf": "", "huge.tpl": ""})
+	if err := errors.Join(os.Truncate(dir+"/huge.tf", 2<<30), os.Truncate(dir+"/huge.tpl", 2<<30)); err != nil {
+		t.Fatal(err)
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, err := Options{ForApply: true}.Pack(dir)
+	runtime.ReadMemStats(&after)
+	if used := after.TotalAlloc - before.TotalAlloc; !errors.Is(err, ErrTooLarge) || !strings.Contains(err.Error(), `"huge.tf"`) || used > 100<<20 {
+		t.Errorf("got %v, with %d MiB", err, used>>20)
+	}
+}
+
+// The time for each file must not grow with their number.
+func BenchmarkCheckPrivate(b *testing.B) {
+	for _, n := range []int{2000, 20000} {
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			files := map[string]string{"main.tf": `locals { a = fileset(".", "**") }`}
+			for i := range n {
+				files[fmt.Sprint(".env.", i)] = ""
+			}
+			found, err := gather(filetest.Tree(b, files), Options{})
+			for err == nil && b.Loop() {
+				err = found.checkPrivate(nil)
+			}
+			if err != nil {
+				b.Fatal(err)
 			}
 		})
 	}

@@ -1,7 +1,6 @@
 package folder
 
 import (
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -10,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/files/root"
 	"github.com/captf/captf-runner/internal/files/subpath"
 )
 
@@ -46,16 +44,6 @@ func (t *tree) addRepository() error {
 		}
 	}
 	return err
-}
-
-// checkGit refuses a module that asks git about its repository, which the Job does not get.
-func (t *tree) checkGit() error {
-	for _, dir := range slices.Sorted(maps.Keys(t.modules)) {
-		if where := root.AsksGit(dir); where != "" && t.workTree != "" {
-			return fmt.Errorf("%s asks git, but the Job gets no repository: %s", within(t.root, filepath.Join(dir, where)), root.GitAdvice)
-		}
-	}
-	return nil
 }
 
 // addTracked adds all that git tracks in dir, or nothing if that is too much.

@@ -16,7 +16,12 @@ import (
 // Above returns the paths with ../ that occur in the strings of the module in dir, resolved for a runtime that runs in
 // rootDir. In a pattern, * stands for an interpolation, or is a wildcard that the module has written. The paths need
 // not exist, and paths that are computed in other ways are not found.
-func Above(dir, rootDir string) (found []Pattern, err error) {
+func Above(dir, rootDir string) ([]Pattern, error) {
+	return AboveExcept(dir, rootDir, func(string) bool { return false })
+}
+
+// AboveExcept is [Above] without the files for whose paths skips returns true.
+func AboveExcept(dir, rootDir string, skips func(path string) bool) (found []Pattern, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
@@ -24,6 +29,9 @@ func Above(dir, rootDir string) (found []Pattern, err error) {
 	for _, entry := range entries {
 		name := entry.Name()
 		if !IsConfig(name) && (dir != rootDir || !strings.HasSuffix(strings.TrimSuffix(name, ".json"), ".tfvars")) {
+			continue
+		}
+		if skips(filepath.Join(dir, name)) {
 			continue
 		}
 		references, err := referencesOf(filepath.Join(dir, name))

@@ -21,7 +21,7 @@ func TestWhichListingsFindAFileOfTheRoot(t *testing.T) {
 		`locals { a = fileset(data.a.b.c, "*.tpl") }`:                {},
 	} {
 		dir := filetest.Tree(t, map[string]string{"main.tf": text})
-		u, err := Of(dir, nil, nil)
+		u, err := Of(Source{Dir: dir})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -22,11 +22,15 @@ import (
 type module struct {
 	locals           hcl.Attributes
 	variables, calls map[string]hcl.Attributes // the arguments of each block, by its name
+	blocks           hcl.Blocks                // the other blocks of [schema]
 	bodies           []*hclsyntax.Body         // the bodies of the files that are not JSON
 }
 
 var schema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 	{Type: "variable", LabelNames: []string{"name"}}, {Type: "module", LabelNames: []string{"name"}}, {Type: "locals"},
+	{Type: "terraform"}, {Type: "provider", LabelNames: []string{"name"}}, {Type: "resource", LabelNames: []string{"type", "name"}},
+	{Type: "data", LabelNames: []string{"type", "name"}}, {Type: "ephemeral", LabelNames: []string{"type", "name"}},
+	{Type: "check", LabelNames: []string{"name"}},
 }}
 
 var (
@@ -34,6 +38,7 @@ var (
 	seesWorkspace = lazyregexp.New(`\b(terraform|tofu)\.workspace\b`)
 	runsProgram   = lazyregexp.New(`\blocal-exec\b|\bdata\s+"?external\b|"external"\s*:\s*[{\[]|"shell_script"|\bpostrender\b`)
 	onlySleeps    = lazyregexp.New(`"local-exec"\s*\{\s*command\s*=\s*"sleep \w+"\s*\}`) // a common way to wait, which reads no file
+	readsFile     = lazyregexp.New(`file\w*\(`)
 	silentRead    = lazyregexp.New(`\b(fileset|fileexists)\(|"archive_file"|\b(try|can)\(.*file\w*\(`)
 )
 
@@ -43,23 +48,16 @@ func (w *walker) module(dir string) (*module, error) {
 	}
 	m := &module{locals: hcl.Attributes{}, variables: map[string]hcl.Attributes{}, calls: map[string]hcl.Attributes{}}
 	w.modules[dir] = m
-	names, unsafe, err := configFiles(dir)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range names {
+	for _, name := range configFiles(dir) {
 		path := filepath.Join(dir, name)
-		src, err := os.ReadFile(path)
+		src, err := w.read(path)
 		if err != nil {
 			return nil, err
 		}
 		w.Workspace = w.Workspace || seesWorkspace().Match(src)
 		w.Name = w.Name || seesName().Match(src)
 		w.Programs = w.Programs || runsProgram().Match(onlySleeps().ReplaceAll(src, nil))
-		var body hcl.Body = hcl.EmptyBody()
-		if !slices.Contains(unsafe, name) {
-			body, _ = hclfile.Parse(src, path)
-		}
+		body := parse(src, path)
 		m.add(body)
 		native, isNative := body.(*hclsyntax.Body)
 		if isNative {
@@ -67,44 +65,60 @@ func (w *walker) module(dir string) (*module, error) {
 			continue
 		}
 		w.addUnparsed(path, src)
+		w.names.isPartial = true
 	}
 	return m, nil
+}
+
+// maxText is the size in bytes up to which a file is searched.
+const maxText = 64 << 20
+
+// read returns the text of a configuration file or a template. A file that is too large for that may do anything.
+func (w *walker) read(path string) ([]byte, error) {
+	if info, err := os.Stat(path); err != nil || info.Size() <= maxText {
+		return os.ReadFile(path)
+	}
+	w.Workspace, w.Name, w.Programs = true, true, true
+	w.addUnknownRead(path, 1)
+	return nil, nil
+}
+
+// parse returns an empty body for a file that is invalid, too large or nested too deeply.
+func parse(src []byte, path string) hcl.Body {
+	if len(src) > hclfile.MaxSize || hclfile.TooDeep(src) {
+		return hcl.EmptyBody()
+	}
+	body, diags := hclfile.Parse(src, path)
+	if diags.HasErrors() {
+		return hcl.EmptyBody()
+	}
+	return body
 }
 
 // addUnparsed handles a file whose expressions are not evaluated, such as JSON or a template. If its text seems to call
 // a function that ignores missing files, it records a read with an unknown path.
 func (w *walker) addUnparsed(path string, src []byte) {
-	at := silentRead().FindIndex(src)
-	if at == nil {
-		return
+	if at := silentRead().FindIndex(src); at != nil {
+		w.addUnknownRead(path, 1+bytes.Count(src[:at[0]], []byte("\n")))
 	}
-	line := hcl.Pos{Line: 1 + bytes.Count(src[:at[0]], []byte("\n"))}
-	w.Reads = append(w.Reads, Read{Where: w.where(hcl.Range{Filename: path, Start: line}), Glob: "*", Silent: true})
 }
 
-// configFiles returns the configuration files in dir, the override files last. unsafe names the files that must not be
-// parsed, because they are invalid, too large or nested too deeply. A missing directory has no files, and is no error:
-// the runtime reports that.
-func configFiles(dir string) (names, unsafe []string, err error) {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, nil, nil
-	}
+func (w *walker) addUnknownRead(path string, line int) {
+	w.Reads = append(w.Reads, Read{Where: w.where(hcl.Range{Filename: path, Start: hcl.Pos{Line: line}}), Glob: "*", Silent: true})
+}
+
+// configFiles returns the configuration files in dir, the override files last. A missing directory has none: the runtime
+// reports that.
+func configFiles(dir string) (names []string) {
+	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
-		name := entry.Name()
-		info, err := os.Stat(filepath.Join(dir, name))
-		if err == nil && info.Mode().IsRegular() && root.IsConfig(name) {
-			names = append(names, name)
+		if name := entry.Name(); root.IsConfig(name) {
+			if info, err := os.Stat(filepath.Join(dir, name)); err == nil && info.Mode().IsRegular() {
+				names = append(names, name)
+			}
 		}
 	}
-	for _, scan := range []func(string) (*root.Module, error){root.Scan, root.ScanTerraform} {
-		scanned, err := scan(dir)
-		if err != nil {
-			return nil, nil, err
-		}
-		unsafe = append(unsafe, scanned.Broken...)
-	}
-	return hclfile.OverridesLast(names), unsafe, nil
+	return hclfile.OverridesLast(names)
 }
 
 func (m *module) add(body hcl.Body) {
@@ -112,6 +126,10 @@ func (m *module) add(body hcl.Body) {
 	for _, block := range content.Blocks {
 		attributes, _ := block.Body.JustAttributes() // the error is about nested blocks, such as validation
 		switch {
+		case block.Type == "check": // it may have a data source
+			m.add(block.Body)
+		case block.Type != "locals" && block.Type != "module" && block.Type != "variable":
+			m.blocks = append(m.blocks, block)
 		case block.Type == "locals":
 			maps.Copy(m.locals, attributes)
 		case block.Type == "module" && m.calls[block.Labels[0]] == nil:
@@ -130,8 +148,8 @@ func (m *module) add(body hcl.Body) {
 const MaxVarFile = 64 << 20
 
 // rootValues returns the values that the root's own variable files and the given ones set.
-func rootValues(dir string, given []root.VarFile) (map[string]cty.Value, error) {
-	entries, err := os.ReadDir(dir)
+func rootValues(from Source) (map[string]cty.Value, error) {
+	entries, err := os.ReadDir(from.Dir)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +159,7 @@ func rootValues(dir string, given []root.VarFile) (map[string]cty.Value, error) 
 		if !root.IsAutoLoaded(name) || entry.IsDir() {
 			continue
 		}
-		content, err := textfile.ReadFile(filepath.Join(dir, name), MaxVarFile)
+		content, err := textfile.ReadFile(filepath.Join(from.Dir, name), MaxVarFile)
 		if err != nil {
 			return nil, err
 		}
@@ -152,7 +170,7 @@ func rootValues(dir string, given []root.VarFile) (map[string]cty.Value, error) 
 		}
 	}
 	values := map[string]cty.Value{}
-	for _, file := range slices.Concat(first, auto, given) {
+	for _, file := range slices.Concat(from.Environment, first, auto, from.Variables) {
 		// Split returns nothing for a file that is unsafe to parse, and the runtime reports the error
 		parts, _ := file.Split()
 		for name, part := range parts {

@@ -23,23 +23,30 @@ const here = "/\x01"
 // scope evaluates expressions in one call of a module.
 type scope struct {
 	*walker
-	module   *module
-	dir      string
-	argument func(name string) (cty.Value, bool)
-	known    map[string]cty.Value // the values that were evaluated, by var.NAME and local.NAME
-	each     *cty.Value           // the value of each in this instance; nil if it is not known
+	module       *module
+	dir          string
+	caller       *scope   // nil for the root module
+	path         []string // the names of the calls that lead here
+	isDownloaded bool
+	providers    map[string]*Provider // the configurations in this module, by names such as aws.east
+	argument     func(name string) (cty.Value, bool)
+	known        map[string]cty.Value // the values that were evaluated, by var.NAME and local.NAME
+	each         *cty.Value           // the value of each in this instance; nil if it is not known
 }
 
 // maxInstances is the most instances of one for_each that are examined one by one.
 const maxInstances = 100
 
 // instances returns a scope for each instance of a resource whose for_each is known, and otherwise s.
-func (s *scope) instances(block *hclsyntax.Block) (all []*scope) {
-	a := block.Body.Attributes["for_each"]
-	if a == nil || block.Type != "resource" && block.Type != "data" {
+func (s *scope) instances(blockType string, body hcl.Body) (all []*scope) {
+	if blockType != "resource" && blockType != "data" {
 		return []*scope{s}
 	}
-	elements := s.eval(a.Expr)
+	forEach := hclfile.Argument(body, "for_each")
+	if forEach == nil {
+		return []*scope{s}
+	}
+	elements := s.eval(forEach)
 	if !elements.IsKnown() || elements.IsNull() || !elements.CanIterateElements() || elements.LengthInt() > maxInstances {
 		return []*scope{s}
 	}

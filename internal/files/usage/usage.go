@@ -1,5 +1,5 @@
-// Package usage works out which files a root reads, by evaluating the paths in its configuration and in
-// that of its local modules. What only a run can know stays unknown, and is reported as such.
+// Package usage works out which files a root reads, which programs it starts and how it configures its providers, by
+// evaluating its configuration and that of its modules. What only a run can know stays unknown, and is reported as such.
 package usage
 
 import (
@@ -60,78 +60,106 @@ type Usage struct {
 	Workspace bool
 	// Programs is true if the configuration starts a program, which may read any file.
 	Programs bool
-	// Remote is true if the configuration calls a module that is not on this machine. That module is not examined, and
-	// may do any of the above.
+	// Remote is true if the configuration calls a module from elsewhere. That module may do any of the above, and is
+	// examined only if it is among [Source.Installed].
 	Remote bool
+	// Commands has the programs that external data sources and local-exec provisioners start.
+	Commands []Command
+	// Providers has the configurations of providers.
+	Providers []*Provider
+
+	names names
 }
 
-// Of examines the root module in dir, which is absolute. The files in variables override the root's own variables
-// files, and a later one overrides an earlier one. unknown has the names of the variables that the environment may set;
-// a name may end in *.
-func Of(dir string, variables []root.VarFile, unknown []string) (*Usage, error) {
-	given, err := rootValues(dir, variables)
+// Source is a root module with its inputs.
+type Source struct {
+	// Dir is absolute.
+	Dir string
+	// The root's own variables files override those in Environment, and those in Variables override both. A later file
+	// overrides an earlier one.
+	Environment, Variables []root.VarFile
+	// Unknown has the names of further variables that the environment may set. A name may end in *.
+	Unknown []string
+	// Installed has the modules that init has downloaded, if it has run.
+	Installed root.Tree
+}
+
+// Of examines a root module and the modules that it calls. It parses each file once.
+func Of(from Source) (*Usage, error) {
+	given, err := rootValues(from)
 	if err != nil {
 		return nil, err
 	}
-	w := &walker{root: dir, modules: map[string]*module{}}
+	w := &walker{Usage: &Usage{names: newNames()}, root: from.Dir, installed: from.Installed, modules: map[string]*module{}}
 	w.functions = w.newFunctions()
-	err = w.visit(dir, nil, func(name string) (cty.Value, bool) {
+	err = w.visit(&scope{dir: from.Dir, argument: func(name string) (cty.Value, bool) {
 		value, isGiven := given[name]
 		if isGiven {
 			return value, true
 		}
-		return cty.DynamicVal, slices.ContainsFunc(unknown, func(pattern string) bool { return passenv.Match(pattern, name) })
-	})
-	return &w.Usage, err
+		return cty.DynamicVal, slices.ContainsFunc(from.Unknown, func(pattern string) bool { return passenv.Match(pattern, name) })
+	}})
+	return w.Usage, err
 }
 
 type walker struct {
-	Usage
+	*Usage
 	root      string
+	installed root.Tree
 	modules   map[string]*module
 	functions map[string]function.Function
 }
 
-// visit examines one call of the module in dir. callers has the directories of the modules that lead to it.
-func (w *walker) visit(dir string, callers []string, argument func(string) (cty.Value, bool)) error {
-	if slices.Contains(callers, dir) { // the runtime reports the cycle
-		return nil
+// visit examines one call of a module.
+func (w *walker) visit(s *scope) (err error) {
+	for caller := s.caller; caller != nil; caller = caller.caller {
+		if caller.dir == s.dir { // the runtime reports the cycle
+			return nil
+		}
 	}
-	m, err := w.module(dir)
-	if err != nil {
+	s.walker, s.known = w, map[string]cty.Value{}
+	if s.module, err = w.module(s.dir); err != nil {
 		return err
 	}
-	s := &scope{walker: w, module: m, dir: dir, argument: argument, known: map[string]cty.Value{}}
-	for _, body := range m.bodies {
+	for _, body := range s.module.bodies {
 		s.examine(body, "")
 	}
-	for _, name := range slices.Sorted(maps.Keys(m.calls)) {
-		if err := s.call(m.calls[name], append(slices.Clone(callers), dir)); err != nil {
+	s.addProviders()
+	s.addCommands()
+	for _, name := range slices.Sorted(maps.Keys(s.module.calls)) {
+		if err := s.call(name); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *scope) call(arguments hcl.Attributes, callers []string) error {
-	argument := func(name string) (cty.Value, bool) {
+func (s *scope) call(name string) error {
+	arguments := s.module.calls[name]
+	called := &scope{caller: s, path: append(slices.Clip(s.path), name), isDownloaded: s.isDownloaded}
+	called.argument = func(name string) (cty.Value, bool) {
 		if arguments[name] == nil {
 			return cty.NilVal, false
 		}
 		return s.eval(arguments[name].Expr), true
 	}
-	value, _ := argument("source")
+	value, _ := called.argument("source")
 	source, _ := text(value)
 	if strings.HasPrefix(source, "./") || strings.HasPrefix(source, "../") {
-		return s.visit(filepath.Join(s.dir, source), callers, argument)
+		called.dir = filepath.Join(s.dir, source)
+		return s.visit(called)
 	}
 	s.Remote = s.Remote || !filepath.IsAbs(source) // an absolute source is a module in the image
+	s.names.isPartial = true
 	for _, name := range slices.Sorted(maps.Keys(arguments)) {
 		if name != "source" {
 			s.Handed = append(s.Handed, s.paths(s.eval(arguments[name].Expr), mayBePath)...)
 		}
 	}
-	return nil
+	if called.dir, called.isDownloaded = s.installed[strings.Join(called.path, ".")]; !called.isDownloaded {
+		return nil
+	}
+	return s.visit(called)
 }
 
 // examine records the reads in the body of a block. kind is the resource type for a resource or a data source, and the
@@ -140,11 +168,14 @@ func (s *scope) examine(body *hclsyntax.Body, kind string) {
 	for _, name := range slices.Sorted(maps.Keys(body.Attributes)) {
 		a := body.Attributes[name]
 		hclsyntax.Walk(a.Expr, &calls{scope: s})
+		s.addNames(kind, a)
 		switch {
 		case kind == "archive_file" && name == "source_dir":
 			s.addListing(a.Range(), a.Expr, &hclsyntax.LiteralValueExpr{Val: cty.StringVal("**")}, s.excludes(body))
 		case kind != "locals" && name != "description" && (kind != "module" || name != "source"):
-			s.Values = append(s.Values, s.paths(s.eval(a.Expr), leadsOut)...)
+			value := s.eval(a.Expr)
+			s.Values = append(s.Values, s.paths(value, leadsOut)...)
+			s.addArgument(kind, a, value)
 		}
 	}
 	for _, block := range body.Blocks {
@@ -157,7 +188,7 @@ func (s *scope) examine(body *hclsyntax.Body, kind string) {
 		if block.Type == "variable" {
 			continue
 		}
-		for _, instance := range s.instances(block) {
+		for _, instance := range s.instances(block.Type, block.Body) {
 			instance.examine(block.Body, inner)
 		}
 	}
@@ -225,17 +256,21 @@ func (s *scope) addTemplate(file hcl.Expression) {
 	written, whole := text(s.eval(file))
 	path, fixed := s.locate(written)
 	if info, err := os.Stat(path); err != nil || !whole || fixed || !info.Mode().IsRegular() {
+		s.names.isPartial = true
 		return
 	}
-	src, _ := os.ReadFile(path) // packing it reports the error
+	src, _ := s.read(path) // packing it reports the error
 	s.addUnparsed(path, src)
+	s.names.isPartial = s.names.isPartial || readsFile().Match(src)
 }
 
 func (s *scope) addFile(at hcl.Range, file hcl.Expression, silent bool) {
 	start, whole := text(s.eval(file))
 	read := Read{Where: s.where(at), Silent: silent}
 	switch {
-	case whole && start == "", !whole && !silent:
+	case whole && start == "":
+	case !whole && !silent:
+		s.names.ends[s.end(file)] = true
 	case whole:
 		read.Path, read.Fixed = s.resolve(start)
 		s.Reads = append(s.Reads, read)
@@ -264,7 +299,8 @@ func (s *scope) addListing(at hcl.Range, dir, pattern hcl.Expression, excludes [
 	}
 	fixed := start[:strings.IndexAny(start+"*", "*?[{")]
 	fixed = fixed[:strings.LastIndexByte(fixed, '/')+1]
-	read := Read{Where: s.where(at), Silent: true}
+	// A downloaded module often has listings that its inputs turn off, so none of them is sure to be made.
+	read := Read{Where: s.where(at), Silent: true, Guessed: s.isDownloaded}
 	read.Path, read.Fixed = s.resolve(fixed)
 	if knownDir && knownGlob {
 		read.Glob, read.Excludes = start[len(fixed):], excludes

@@ -28,6 +28,15 @@ const (
 	EnvKnownHosts = "CAPTF_GIT_KNOWN_HOSTS"
 )
 
+// With these environment variables, a launcher says where a Job's root module has come from. They are no flags, because
+// an older runner would refuse the Job.
+const (
+	// EnvUploaded is set if the root module was uploaded from a git repository, without that repository.
+	EnvUploaded = "CAPTF_UPLOADED_FROM_GIT"
+	// EnvPinnedFrom has the source as it was before the launcher called [Pin].
+	EnvPinnedFrom = "CAPTF_PINNED_FROM"
+)
+
 // IsLogin reports whether name is one of the environment variables that hold the git credentials.
 func IsLogin(name string) bool {
 	return name == EnvToken || name == EnvUsername || name == EnvSSHKey || name == EnvKnownHosts

@@ -2,32 +2,82 @@ package input
 
 import (
 	"io/fs"
-	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/files/root"
+	"github.com/captf/captf-runner/internal/files/subpath"
+	"github.com/captf/captf-runner/internal/files/usage"
 	"github.com/captf/captf-runner/internal/state/home"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
-// CheckGit returns an error if a module asks git about the repository around the folder original, and the run's copy of
-// that folder lies outside it. Call it after [Root.InspectModules].
-func (r *Root) CheckGit(original string) error {
-	original, _ = filepath.Abs(original) // the copy of the root has needed that too
-	meant := repositoryAround(original)
-	if meant == nil || os.SameFile(meant, repositoryAround(r.dir.Root)) || Getenv(r.Environ, "GIT_DIR") != "" {
+// A root module may ask git about its repository, which the run's copy of the module may lack. Most scripts then go on
+// with an empty answer.
+
+var mayStartProgram = lazyregexp.New(`\bexternal\b|local-exec`)
+
+func (r *Root) commands() []usage.Command {
+	if !r.Mentions(mayStartProgram()) {
 		return nil
 	}
-	dirs := r.moduleDirs()
-	for _, call := range slices.Sorted(maps.Keys(dirs)) {
-		if where := root.AsksGit(dirs[call]); where != "" {
-			name, _ := filepath.Rel(r.dir.Root, filepath.Join(dirs[call], where)) // both are absolute
-			return failure.Usagef("%s asks git, but the run's copy of the root is not in its repository: %s", name, root.GitAdvice)
+	return r.facts().Commands
+}
+
+// MayAskGit reports whether a program of the modules may ask git. Any external data source may, since its program need
+// not be a script. Call it after [Root.InspectModules].
+func (r *Root) MayAskGit() bool {
+	return slices.ContainsFunc(r.commands(), func(c usage.Command) bool { return c.IsData || wordGit().MatchString(textOf(c, r.dir.Root)) })
+}
+
+// GitWatch finds the questions to git that get no answer in a run, and would get one in the user's own folder.
+type GitWatch struct {
+	// Suspects are the programs whose text has such a question. Those of data sources count only if the plan cannot be
+	// watched, or does not run them.
+	Suspects []usage.Command
+	// IsBlind is true if git leaves no trace of a failed question, as when the image has no git.
+	IsBlind bool
+
+	root    *Root
+	sources []usage.Command // the data sources that run outside the repository
+}
+
+// WatchGit returns nil if no program runs outside the repository that the user means. That is the one around the folder
+// original, or with isUpload one on the user's machine. Call it after [Root.InspectModules].
+func (r *Root) WatchGit(original string, isUpload bool) *GitWatch {
+	original, _ = filepath.Abs(original) // the copy of the root has needed that too
+	meant := repositoryAround(original)
+	if isUpload {
+		meant = nil
+	} else if meant == nil {
+		return nil
+	}
+	if Getenv(r.Environ, "GIT_DIR") != "" {
+		return nil
+	}
+	_, noGit := exec.LookPath("git")
+	w := &GitWatch{root: r, IsBlind: noGit != nil || Getenv(r.Environ, envGitTrace) != ""}
+	aroundRun := repositoryAround(filepath.Dir(r.dir.Path))
+	for _, c := range r.commands() {
+		found := repositoryAround(c.Dir)
+		isForeign := os.SameFile(found, aroundRun) && !os.SameFile(found, meant) // git would answer, but about that one
+		if found != nil && !isForeign || !subpath.Contains(r.dir.Path, c.Dir) {
+			continue
+		}
+		w.IsBlind = w.IsBlind || isForeign
+		if c.IsData {
+			w.sources = append(w.sources, c)
+		}
+		if asksGit(textOf(c, r.dir.Root)) {
+			w.Suspects = append(w.Suspects, c)
 		}
 	}
-	return nil
+	if w.sources == nil && w.Suspects == nil {
+		return nil
+	}
+	return w
 }
 
 // repositoryAround returns the .git that git finds from dir, or nil.
@@ -38,4 +88,38 @@ func repositoryAround(dir string) fs.FileInfo {
 		}
 	}
 	return nil
+}
+
+// Trace returns the environment under which git reports what it is asked. Call check once the command has ended. It
+// returns an error if a question had no answer, and no fallback.
+func (w *GitWatch) Trace() (env []string, check func() error) {
+	if w.IsBlind {
+		return nil, func() error { return nil }
+	}
+	file := filepath.Join(w.root.dir.Data(), "git-trace")
+	_ = os.Remove(file) // a killed run may have left it
+	return []string{envGitTrace + "=" + file}, func() error {
+		trace, _ := os.ReadFile(file) // there is none if git has not run
+		_ = os.Remove(file)           // its arguments may be secret
+		for _, command := range unanswered(trace, w.root.dir.Path) {
+			var texts string
+			where := "a program of the plan"
+			for _, c := range slices.Backward(w.sources) {
+				text := textOf(c, w.root.dir.Root)
+				if texts += text; useOf(command).MatchString(text) && !mayFail(text, command) {
+					where = c.Where
+				}
+			}
+			if !mayFail(texts, command) {
+				return NoAnswer(where, command)
+			}
+		}
+		return nil
+	}
+}
+
+// NoAnswer returns the refusal of a question to git at some place. The advice has the command as its example.
+func NoAnswer(where, command string) error {
+	return failure.Usagef("%s asks git, but the run's copy of the root is not in its repository, so nothing was changed: "+
+		"give the value as a variable, or run the root from git; if no answer is needed, say so in that command, as in $(git %s || true)", where, command)
 }

@@ -3,7 +3,6 @@ package input
 import (
 	"errors"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,15 +17,6 @@ import (
 // The runtime gets the working directory as its HOME, because it can write there. The checks in this file find files in
 // the real home directory that the runtime may need and will not see.
 
-// loginReaders has the folders of a home directory with a login, and the providers and backends that read each.
-var loginReaders = map[string][]string{
-	".aws":           {"aws", "awscc", "s3"},
-	".azure":         {"azapi", "azuread", "azurerm"},
-	".config/gcloud": {"gcs", "google", "google-beta"},
-	".kube":          kubeProviders,
-	".oci":           {"oci"},
-}
-
 // WarnOfHome warns of the credentials in the real home directory, such as ~/.aws, that this run's providers or backend
 // may need and will not see. Call it after init, which installs the providers. initErr is init's error, or nil.
 func (r *Root) WarnOfHome(initErr error) {
@@ -37,9 +27,9 @@ func (r *Root) WarnOfHome(initErr error) {
 	for _, source := range r.dir.Providers() {
 		used = append(used, filepath.Base(source))
 	}
-	for _, folder := range slices.Sorted(maps.Keys(loginReaders)) {
-		if slices.ContainsFunc(used, func(name string) bool { return slices.Contains(loginReaders[folder], name) }) {
-			r.warnIfMissed("~/"+folder, "so it may work in another account")
+	for _, l := range logins {
+		if slices.ContainsFunc(slices.Concat(l.providers, l.readers), func(name string) bool { return slices.Contains(used, name) }) {
+			r.warnIfMissed(l.folder, "so it may work in another account")
 		}
 	}
 	// An init that a signal has stopped says nothing about a login. One that hung until the deadline may.

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 
 	"github.com/captf/captf-runner/internal/files/root"
-	"github.com/captf/captf-runner/internal/files/usage"
 	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -15,23 +14,15 @@ import (
 
 // A root module may list or pack its own folder. This file keeps the runner's files out of what it finds.
 
-var (
-	// mayList matches every configuration that is worth evaluating. A module may list with an external program.
-	mayList = lazyregexp.New(`fileset|archive_file|"external"`)
-	// listsRoot matches a listing of the root module's folder, for the downloaded modules, which are not evaluated.
-	listsRoot = lazyregexp.New(`(fileset\(|source_dir\s*=).*path\.(root|cwd)`)
-)
+// mayList matches every configuration that is worth evaluating. A module may list with an external program.
+var mayList = lazyregexp.New(`fileset|archive_file|"external"`)
 
 // lists is [usage.Usage.Lists] for a file in the root module's folder. Call it after [Root.InspectModules].
 func (r *Root) lists(name string) (surely, maybe bool) {
-	if r.usage == nil && r.Mentions(mayList()) {
-		r.usage, _ = usage.Of(r.dir.Root, r.arguments, passenv.Variables(r.PassEnv)) // the runtime reports what cannot be read
-	}
-	if r.usage == nil {
+	if !r.Mentions(mayList()) {
 		return false, false
 	}
-	surely, maybe = r.usage.Lists(filepath.Join(r.dir.Root, name))
-	return surely, maybe || r.usage.Remote && r.Mentions(listsRoot())
+	return r.facts().Lists(filepath.Join(r.dir.Root, name))
 }
 
 // UnlistVariables moves the files of --var and --var-file out of the root module's folder, if a listing may find them

@@ -30,7 +30,8 @@ type Source struct {
 	Dir                  *workdir.Dir
 	Steps                *step.Runner
 
-	copied *worktree.Copied // nil unless the root is a folder
+	copied *worktree.Copied   // nil unless the root is a folder
+	git    *checkout.Checkout // nil unless this run has fetched the root
 }
 
 // Fetched describes a root from git. It is empty for any other.
@@ -118,10 +119,10 @@ func (s *Source) fetch(ctx context.Context) (Fetched, error) {
 	if err != nil {
 		return Fetched{}, err
 	}
-	git := checkout.Checkout{
+	s.git = &checkout.Checkout{
 		Source: from, Dir: s.Dir, Steps: s.Steps, Environ: s.Environ, Login: env, Retries: s.Retries, Limit: checkout.DefaultLimit,
 	}
-	commit, err := git.Run(ctx)
+	commit, err := s.git.Run(ctx)
 	if err != nil {
 		return Fetched{}, err
 	}
@@ -129,6 +130,14 @@ func (s *Source) fetch(ctx context.Context) (Fetched, error) {
 	s.Steps.Report.Commit(commit, digest)
 	s.Steps.Console.Info("fetched the root", "remote", from.Remote, "commit", commit)
 	return Fetched{Commit: commit, Login: env}, s.enter(from.Dir)
+}
+
+// FetchHistory is [checkout.Checkout.FetchHistory]. It does nothing unless this run has fetched the root module.
+func (s *Source) FetchHistory(ctx context.Context) error {
+	if s.git == nil {
+		return nil
+	}
+	return s.git.FetchHistory(ctx)
 }
 
 // LogIn writes the files with git's credentials, and returns the environment variables that make git use them. It

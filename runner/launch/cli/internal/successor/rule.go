@@ -72,7 +72,9 @@ func decide(f facts) (Launch, *Refusal) {
 	next := *f.launch
 	next.Desired.Tick = f.launch.nextTick()
 	next.Retry++
-	next.Template.Root = f.root()
+	if pinned := f.root(); pinned != next.Template.Root {
+		next.Template.Root, next.Template.PinnedFrom = pinned, next.Template.Root
+	}
 	if f.handover != nil && len(f.handover.Providers) > 0 {
 		next.Template.Providers = f.handover.Providers
 	}

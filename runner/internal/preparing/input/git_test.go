@@ -1,0 +1,97 @@
+package input
+
+import (
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/internal/files/usage"
+	"github.com/captf/captf-runner/internal/test/filetest"
+)
+
+func TestTextAsksGit(t *testing.T) {
+	provisioner := func(command string) string {
+		return "resource \"terraform_data\" \"a\" {\n  provisioner \"local-exec\" {\n    command = " + strconv.Quote(command) + "\n  }\n}\n"
+	}
+	runs := provisioner("${path.module}/bin/tag ${self.id}")
+	for name, row := range map[string]struct {
+		config, script string
+		asks           bool
+	}{
+		"a provisioner":           {provisioner("echo $(git rev-parse HEAD)"), "", true},
+		"backticks":               {provisioner("echo `git describe`"), "", true},
+		"a local":                 {`locals { c = "echo ${a.b.id} $(git log -1)" }` + "\n" + provisioner("${local.c}"), "", true},
+		"tags":                    {runs, "echo $( git tag -l 'v*' | tail -n 1)", true},
+		"an option":               {runs, `echo $(git -C . --no-pager log)`, true},
+		"its own folder":          {runs, "cd \"$(dirname \"$0\")\"\necho $(git log)", true},
+		"that as an option":       {runs, `echo $(git -C "$(dirname "$0")" log)`, true},
+		"another script":          {runs, `. "$(dirname "$0")/lib.sh"`, true},
+		"another default":         {runs, `echo ${ENV:-dev}-$(git log)`, true},
+		"another line's fallback": {runs, "mkdir out || true\r\necho $(git log -1)\r\ntrue || true", true},
+		"a later fallback":        {runs, "echo $(git log -1) $(date || true)", true},
+		"an argument of ssh":      {runs, `ssh host "deploy $(git rev-parse HEAD)"`, true},
+
+		"a default":               {provisioner("echo $${TAG:-$(git rev-parse HEAD)}"), "", false},
+		"an alternative":          {provisioner("echo $(git describe || true)"), "", false},
+		"one for the assignment":  {runs, "tag=$(git describe) || tag=dev", false},
+		"a variable in its place": {`variable "c" { default = "abc" }` + "\n" + provisioner("echo ${var.c != null ? var.c : local.ask} ${self.id}") + `locals { ask = "$(git log)" }`, "", false},
+		"a comment":               {runs, "# was $(git rev-parse HEAD)", false},
+		"a clone":                 {runs, "git clone \"$URL\" . || exit\necho $(git rev-parse HEAD)", false},
+		"another folder":          {runs, "echo $(git -C /srv/app log)", false},
+		"another machine":         {runs, "ssh host 'echo $(git log)'", false},
+		"a remote":                {provisioner("echo $(git ls-remote origin)"), "", false},
+		"a failure that shows":    {provisioner("git rev-parse HEAD"), "", false},
+		"a script that is unused": {provisioner("true"), "echo $(git rev-parse HEAD)", false},
+	} {
+		dir := filetest.Tree(t, map[string]string{"main.tf": row.config, "bin/tag": "#!/bin/sh\n" + row.script, "bin/lib.sh": "echo $(git log)"})
+		found, err := usage.Of(usage.Source{Dir: dir})
+		if err != nil || len(found.Commands) != 1 {
+			t.Fatalf("%s: %+v, %v", name, found, err)
+		}
+		if text := textOf(found.Commands[0], dir); asksGit(text) != row.asks {
+			t.Errorf("%s: want %t for\n%s", name, row.asks, text)
+		}
+	}
+}
+
+func TestQuestionIsFoundInAnyScript(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	pieces := []string{"$(", ")", "`", "||", ";", "${A:-", "}", "git ", "log", `"`, " ", "\n"}
+	noise := func() (text string) {
+		for range random.IntN(10) {
+			text += pieces[random.IntN(len(pieces))]
+		}
+		return text
+	}
+	for range 2000 {
+		if text := noise() + "\nx=$(git describe)\n" + noise(); !asksGit(text) || mayFail(text, "describe") {
+			t.Fatalf("no question in %q", text)
+		}
+	}
+}
+
+func TestTraceShowsWhatHadNoAnswer(t *testing.T) {
+	for script, want := range map[string]string{
+		"git describe; git -C . -c a.b=c tag -l; git describe": "describe tag",
+		"git config --get remote.origin.url; git diff --quiet": "config diff",
+		`git -C "$PWD" log`: "log",
+		"git init -q own; git -C own describe; cd own; git log":          "",
+		"git --version; git config user.name; git ls-remote ./missing":   "",
+		"git -C / log; git --git-dir=missing log; git clone ./missing b": "",
+	} {
+		dir, trace := t.TempDir(), filepath.Join(t.TempDir(), "trace")
+		cmd := exec.Command("sh", "-c", script+"; true")
+		cmd.Dir, cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH"), "PWD=" + dir, envGitTrace + "=" + trace, "GIT_CONFIG_NOSYSTEM=1", "GIT_CEILING_DIRECTORIES=" + filepath.Dir(dir)}
+		if err := cmd.Run(); err != nil {
+			t.Fatal(err)
+		}
+		events, _ := os.ReadFile(trace)
+		if got := strings.Join(unanswered(events, dir), " "); got != want {
+			t.Errorf("%s: %q, want %q", script, got, want)
+		}
+	}
+}

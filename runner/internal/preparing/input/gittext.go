@@ -1,0 +1,112 @@
+package input
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
+	"github.com/captf/captf-runner/internal/files/usage"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+)
+
+// This file searches the text of a program for questions to git, where a run cannot watch the program in time.
+
+// gitOptions matches the word git and what may stand between it and its command.
+const gitOptions = `\bgit((?:\s+(?:-[Cc]\s+(?:"(?:\$\([^)]*\)|[^"])*"|\$\([^)]*\)\S*|\S+)|--[\w-]+(?:=\S+)?))*)\s+`
+
+var (
+	// gitQuestion matches a shell's substitution of a git command that needs a repository. The shell takes a failure of
+	// that command as an empty answer. The groups are a default such as ${TAG:- around it, and git's own options.
+	gitQuestion = lazyregexp.New(`(\$\{\w+:?[-=]"?)?(?:\$\(|` + "`" + `)\s*(?:cd\s[^\n;&|]*(?:&&|;)\s*)?` + gitOptions +
+		`(?:rev-parse|rev-list|describe|log|show|branch|tag|symbolic-ref|for-each-ref|name-rev|status|diff|ls-files|ls-tree|remote|config\s[^\n)]*\bremote)\b`)
+	// otherRepository matches the text up to a question's command, if that is about another repository than the one
+	// around the root: one that the program has made, one at an absolute path, or one on another machine.
+	otherRepository = lazyregexp.New(gitOptions + `(clone|init)\b|(\bcd|\s-C)\s+["']?[/~]|GIT_DIR=|--git-dir|\bssh\s.*(<<|'[^'\n]*$|\\\$\([^\n]*$)`)
+	commentLine     = lazyregexp.New(`(?m)^\s*#.*`)
+	wordGit         = lazyregexp.New(`\bgit\b`)
+	pathWord        = lazyregexp.New(`[\w./-]+`)
+	scriptName      = lazyregexp.New(`\.(sh|bash|py|rb|pl|[cm]?js|ts)$|(^|/)Makefile$`)
+)
+
+// textOf returns a command's line, followed by the scripts that it names, and by those that they name.
+func textOf(c usage.Command, rootDir string) string {
+	type script struct{ text, dir string }
+	scripts, seen := []script{{c.Text, c.Module}}, map[string]bool{}
+	if program, err := exec.LookPath(pathWord().FindString(c.Text)); err == nil {
+		scripts = append(scripts, script{scriptAt(program), filepath.Dir(program)})
+	}
+	var all strings.Builder
+	for i := 0; i < len(scripts); i++ {
+		text := commentLine().ReplaceAllString(strings.ReplaceAll(scripts[i].text, "\r\n", "\n"), "")
+		all.WriteString(strings.ReplaceAll(text, "\\\n", " ") + "\n")
+		for _, word := range pathWord().FindAllString(text, -1) {
+			if word == "make" {
+				word = "Makefile"
+			}
+			for _, dir := range []string{c.Dir, rootDir, scripts[i].dir, "/"} {
+				path := filepath.Join(dir, word)
+				if seen[path] {
+					continue
+				}
+				seen[path] = true
+				if text := scriptAt(path); text != "" {
+					scripts = append(scripts, script{text, filepath.Dir(path)})
+				}
+			}
+		}
+	}
+	return all.String()
+}
+
+// scriptAt returns the text of a script, and "" for anything else.
+func scriptAt(path string) string {
+	info, err := os.Stat(path)
+	if err != nil || info.Size() > hclfile.MaxSize {
+		return ""
+	}
+	text, _ := hclfile.Read(path)
+	if !scriptName().MatchString(path) && !bytes.HasPrefix(text, []byte("#!")) {
+		return ""
+	}
+	return string(text)
+}
+
+// asksGit reports whether a shell would take an empty answer from git about the repository around its folder.
+func asksGit(text string) bool {
+	return slices.ContainsFunc(gitQuestion().FindAllStringSubmatchIndex(text, -1), func(at []int) bool {
+		isDefault := at[2] >= 0 // whether the variable is set shows only when the program runs
+		return !isDefault && !hasFallback(text[at[1]:]) && !otherRepository().MatchString(text[:at[5]])
+	})
+}
+
+// mayFail reports whether a text has this command of git, in any language, and a fallback for each use of it.
+func mayFail(text, command string) bool {
+	uses := useOf(command).FindAllStringIndex(text, -1)
+	return len(uses) > 0 && !slices.ContainsFunc(uses, func(at []int) bool { return !hasFallback(text[at[1]:]) })
+}
+
+func useOf(command string) *regexp.Regexp {
+	return regexp.MustCompile(`\bgit\b[^\n|;&]*?[\s"']` + regexp.QuoteMeta(command) + `\b`)
+}
+
+// hasFallback reports whether the rest of a shell's command has a || that catches its failure. One in a later
+// substitution does not.
+func hasFallback(rest string) bool {
+	depth := 0
+	for i := 0; i < len(rest) && rest[i] != '\n' && (rest[i] != ';' || depth > 0); i++ {
+		switch {
+		case rest[i] == '(':
+			depth++
+		case rest[i] == ')':
+			depth = max(0, depth-1)
+		case depth == 0 && strings.HasPrefix(rest[i:], "||"):
+			return true
+		}
+	}
+	return false
+}
