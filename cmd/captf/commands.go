@@ -17,12 +17,21 @@ import (
 // commandOf returns the command of captf launch that has started a run, or nil if none is recorded.
 func commandOf(r history.Run) *relaunch.Command { return relaunch.Decode(r.Command, launchFlags) }
 
-// line returns a command of the stack for a shell, or "" for nil.
-func (cl *cluster) line(s *inventory.Stack, c *relaunch.Command) string {
-	if c == nil {
-		return ""
+// line returns a command of the stack for a shell, without the flags that the stack file supplies.
+func (cl *cluster) line(s *inventory.Stack, c relaunch.Command) string {
+	stack := shell.Join(cl.name(s.Object), "-n", s.Object.Namespace)
+	if cl.file == nil || cl.file.Stack(s.Object.Name) == nil {
+		return c.Line(cl.captf, stack)
 	}
-	return c.Line(cl.captf, shell.Join(cl.name(s.Object), "-n", s.Object.Namespace))
+	listed := cl.file.Stack(s.Object.Name)
+	short, isAsFile := listed.Shorten(c, launchFlags(c.Op))
+	switch namespace := listed.Value("namespace"); {
+	case !isAsFile, namespace != "" && namespace != s.Object.Namespace:
+		return c.Line(cl.captf+" "+withoutFile, stack)
+	case namespace != "":
+		stack = listed.Name
+	}
+	return short.Line(cl.short, stack)
 }
 
 // approving returns the command that carries out the plan with this hash, or "" unless r is a launch of that plan.
@@ -35,7 +44,7 @@ func (cl *cluster) approving(s *inventory.Stack, r history.Run, hash string) str
 	if plan.Value("destroy") == "true" {
 		change.Op = naming.Destroy
 	}
-	return cl.line(s, new(plan.CarryingOut(change).Approving(hash)))
+	return cl.line(s, plan.CarryingOut(change).Approving(hash))
 }
 
 // addCommands sets the command that applies the stack's inputs again, in v.Hotfix or else in v.Applied. past has the
@@ -51,7 +60,7 @@ func (cl *cluster) addCommands(s *inventory.Stack, v *statusView, past []history
 	}
 	// After a failure, --recorded would take the inputs of the failed apply.
 	if command != nil && !(command.IsRecorded() && v.Unfinished != nil) {
-		last.Command = cl.line(s, new(command.Anew()))
+		last.Command = cl.line(s, command.Anew())
 	}
 }
 

@@ -21,12 +21,16 @@ type programs struct {
 // copied command could otherwise go to another one.
 func (a *app) programs() programs {
 	flags := a.flags.given()
-	return programs{captf: a.name + flags, kubectl: "kubectl" + flags}
+	p := programs{captf: a.name + flags, kubectl: "kubectl" + flags}
+	if a.stackFile != "" {
+		p.captf += " --" + stackFileFlag + "=" + shell.Quote(a.stackFile)
+	}
+	return p
 }
 
 // unshown are the flags left out of commands to copy: those commands set the namespace themselves,
-// and a token is secret.
-var unshown = []string{clientcmd.FlagNamespace, clientcmd.FlagBearerToken}
+// a token is secret, and kubectl has no stack file.
+var unshown = []string{clientcmd.FlagNamespace, clientcmd.FlagBearerToken, stackFileFlag}
 
 // given returns the flags that choose the cluster and the user, as they were given, quoted for a
 // shell. Each has a leading space.

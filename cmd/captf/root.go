@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/text/table"
@@ -22,6 +23,10 @@ type app struct {
 	flags   *configFlags
 	getenv  func(string) string
 	now     func() time.Time
+
+	stackFile string          // the value of --stack-file
+	file      *stackfile.File // nil unless the command has taken flags from a stack file
+	typed     string          // with file: [programs.captf] without those flags
 }
 
 // streams are the standard streams of the process.
@@ -43,7 +48,8 @@ func (a *app) newRootCommand() *cobra.Command {
 STACK is the name of a stack, such as prod. If stacks of several kinds have that name, write KIND/NAME as for
 kubectl (workspace/app). The name of the state's Secret or lock Lease works too.
 
-The kubectl flags that select a cluster and a user work here, too.
+A file captf.yaml in this folder, or above it in the repository, can give each stack its flags. The kubectl flags that
+select a cluster and a user work here, too.
 
 Exit codes: 0 done, 1 failed, refused, missing or not as it should be, 2 usage; launch uses the runner's.`,
 		SilenceErrors: true, SilenceUsage: true,
@@ -66,10 +72,11 @@ Exit codes: 0 done, 1 failed, refused, missing or not as it should be, 2 usage; 
 	root.SetFlagErrorFunc(a.flagError)
 	root.Flags().BoolVar(&wantsVersion, "version", false, "print the version of this program")
 	a.flags.addTo(root.PersistentFlags())
+	root.PersistentFlags().StringVar(&a.stackFile, stackFileFlag, "", "the `file` with the flags of each stack, or "+noStackFile+" (default: the nearest "+stackfile.Name+")")
 	a.completeNamespace(root)
 	a.completeContext(root)
 	addUnder(root, "Plan and apply", a.newLaunchCommand(), a.newPlanCommand(), a.newApproveCommand())
-	addUnder(root, "See what has happened", a.newStatusCommand(), a.newHistoryCommand(), a.newLogsCommand(), a.newOutputCommand())
+	addUnder(root, "See what has happened", a.newStatusCommand(), a.newStacksCommand(), a.newHistoryCommand(), a.newLogsCommand(), a.newOutputCommand())
 	addUnder(root, "Find a fault", a.newDoctorCommand(), a.newDebugCommand(), a.newImageCommand())
 	addUnder(root, "Inspect and repair what is stored", a.newStateCommand(), a.newLockCommand(), a.newLeaseCommand())
 	root.AddCommand(a.newVersionCommand())
@@ -94,6 +101,9 @@ func (a *app) run(ctx context.Context, args []string) int {
 	}
 	c, _, _ := root.Find(args)
 	args, err := withDoubleDashes(root, args)
+	if err == nil {
+		args, err = a.withStackFile(c, args)
+	}
 	if err == nil {
 		root.SetArgs(append([]string{}, args...)) // never pass nil, for which cobra would use os.Args
 		c, err = root.ExecuteContextC(ctx)

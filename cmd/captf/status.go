@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/duration"
+	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
@@ -65,6 +66,13 @@ func (a *app) newStatusCommand() *cobra.Command {
 		},
 		ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) == 0 && !all && !c.Flags().Changed(clientcmd.FlagNamespace) {
+				if file, err := a.readStackFile(a.stackFile); err != nil {
+					return err
+				} else if file != nil {
+					return a.statusOfFile(c.Context(), file, out)
+				}
+			}
 			var wrapped [][]string
 			views, err := listIn(c.Context(), a, all, func(cl *cluster) ([]statusView, error) {
 				if len(args) == 1 {

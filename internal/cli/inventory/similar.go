@@ -27,7 +27,7 @@ func (n Namespace) Similar(ctx context.Context, o naming.Object) []string {
 		}
 	}
 	var similar []string
-	for _, name := range nearest(Name(o), names) {
+	for _, name := range Nearest(Name(o), names) {
 		similar = append(similar, plain[name])
 	}
 	return similar
@@ -46,9 +46,9 @@ func (n Namespace) PlainName(ctx context.Context, o naming.Object) string {
 // maxSimilar is how many names are suggested.
 const maxSimilar = 3
 
-// nearest returns up to maxSimilar of the names in the list all, closest to name first. It takes only names within an
+// Nearest returns up to maxSimilar of the names in the list all, closest to name first. It takes only names within an
 // edit distance of 2, or of a third of the length of name if that is more.
-func nearest(name string, all []string) []string {
+func Nearest(name string, all []string) []string {
 	distance := func(other string) int { return levenshtein.Distance(name, other, nil) }
 	near := slices.DeleteFunc(slices.Clone(all), func(other string) bool { return distance(other) > max(2, len(name)/3) })
 	slices.SortStableFunc(near, func(a, b string) int { return cmp.Compare(distance(a), distance(b)) })

@@ -17,7 +17,7 @@ func TestNearest(t *testing.T) {
 		"tc/prd":       {"tc/prod"},
 		"tc/zzzzzzzzz": {},
 	} {
-		if diff := cmp.Diff(want, nearest(name, all)); diff != "" {
+		if diff := cmp.Diff(want, Nearest(name, all)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}

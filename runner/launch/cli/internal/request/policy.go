@@ -13,8 +13,9 @@ import (
 const noPolicy = "none"
 
 // takePolicy gives a plan or an apply the policy of the last apply, the parameter recorded, unless the command line has
-// --policy. It returns what the user has to know about a policy that differs from the recorded one, or "".
-func (in *inputs) takePolicy(recorded string) (note string, _ error) {
+// --policy. It returns what the user has to know about a policy that differs from the recorded one, or "". file
+// names the stack file if --policy has come from there.
+func (in *inputs) takePolicy(recorded, file string) (note string, _ error) {
 	in.hadPolicy = recorded != ""
 	switch {
 	case in.dropsPolicy:
@@ -22,8 +23,10 @@ func (in *inputs) takePolicy(recorded string) (note string, _ error) {
 		if recorded != "" {
 			note += "; an apply drops the policy " + recorded + " of the last apply, unless it has --target and is recorded, which --keep-root=false prevents"
 		}
+	case file != "" && recorded != "" && in.Policy != recorded:
+		return "", cmdline.Usagef("%s may not replace the policy %s of the last apply: to do that, give --policy %s on the command line", file, recorded, in.Policy)
 	case in.Policy != "":
-		if in.Policy != recorded || !in.usesRecord {
+		if file == "" && (in.Policy != recorded || !in.usesRecord) {
 			note = "the stack does not remember --policy " + in.Policy + " yet: give it with each launch until an apply without --target has recorded it"
 		}
 	case recorded == "":

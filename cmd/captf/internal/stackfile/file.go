@@ -1,0 +1,179 @@
+// Package stackfile reads captf.yaml, which gives each stack of a repository its flags. It makes no requests.
+//
+// The file only supplies flags: [Stack.Flags] chooses those for a command, which then parses them as if they had been
+// typed. It comes with a checkout, so it may hold nothing that decides for the person, or reaches into their machine.
+package stackfile
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/files/subpath"
+	"github.com/captf/captf-runner/internal/files/textfile"
+)
+
+// Name is the name of the file.
+const Name = "captf.yaml"
+
+const maxSize = 1 << 20
+
+// File is a stack file.
+type File struct {
+	Path   string // relative to the current folder
+	Stacks []Stack
+
+	// These are absolute, and have no symbolic links.
+	cwd, dir string
+	top      string // of the repository, or dir if there is none
+}
+
+// Stack is a stack of a file, with the defaults that it does not replace.
+type Stack struct {
+	Name     string
+	settings []entry
+	file     *File
+}
+
+// entry is a key with its values.
+type entry struct {
+	key    string
+	values []string
+	line   int
+}
+
+// Find returns the path of the file in the current folder, or above it within its repository. It returns "" if there is
+// none.
+func Find() string {
+	cwd, err := physical(".")
+	if err != nil {
+		return "" // without a current folder there is no file in it
+	}
+	for dir, top := cwd, topOf(cwd); ; dir = filepath.Dir(dir) {
+		if _, err := os.Lstat(filepath.Join(dir, Name)); err == nil {
+			return filepath.Join(dir, Name)
+		}
+		if dir == top {
+			return ""
+		}
+	}
+}
+
+// topOf returns the top of the repository around dir, or dir if there is none.
+func topOf(dir string) string {
+	for top := dir; ; top = filepath.Dir(top) {
+		if isTop(top) {
+			return top
+		}
+		if top == filepath.Dir(top) {
+			return dir
+		}
+	}
+}
+
+func isTop(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, ".git"))
+	return err == nil
+}
+
+// physical returns the absolute path without symbolic links.
+func physical(path string) (string, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(path)
+}
+
+// Read reads the file at path. The function lookUp gives the flags that its keys stand for.
+func Read(path string, lookUp LookUp) (*File, error) {
+	cwd, errCwd := physical(".")
+	dir, errDir := physical(filepath.Dir(path))
+	if err := errors.Join(errCwd, errDir); err != nil {
+		return nil, err
+	}
+	f := &File{cwd: cwd, dir: dir, top: topOf(dir)}
+	f.Path = f.relative(filepath.Join(dir, filepath.Base(path)))
+	text, err := textfile.ReadFile(f.Path, maxSize)
+	if err != nil {
+		return nil, err
+	}
+	return f, parser{f, lookUp}.parse(text)
+}
+
+// relative returns an absolute path as a person in the current folder would type it.
+func (f *File) relative(path string) string {
+	relative, err := filepath.Rel(f.cwd, path)
+	if err != nil { // on another drive
+		return path
+	}
+	return relative
+}
+
+// Stack returns the stack with this name, or nil.
+func (f *File) Stack(name string) *Stack {
+	i := slices.IndexFunc(f.Stacks, func(s Stack) bool { return s.Name == name })
+	if i < 0 {
+		return nil
+	}
+	return &f.Stacks[i]
+}
+
+// Lacks returns the error for a name that is not a stack of the file.
+func (f *File) Lacks(name string) error {
+	var names []string
+	for _, s := range f.Stacks {
+		names = append(names, s.Name)
+	}
+	return fmt.Errorf("%s has no stack %q%s", f.Path, name, didYouMean(name, names))
+}
+
+func didYouMean(word string, known []string) string {
+	near := inventory.Nearest(word, known)
+	if len(near) == 0 {
+		return ""
+	}
+	return " (did you mean " + near[0] + "?)"
+}
+
+// Value returns the value of a key as the file has it, or "" if the stack lacks the key.
+func (s *Stack) Value(key string) string {
+	for _, e := range s.settings {
+		if e.key == key && len(e.values) > 0 {
+			return e.values[0]
+		}
+	}
+	return ""
+}
+
+// resolve returns a path of the file relative to the current folder. It refuses one that leaves the repository, also
+// through a symbolic link.
+func (f *File) resolve(e entry, path string) (string, error) {
+	named := filepath.Join(f.dir, path)
+	real, err := filepath.EvalSymlinks(named)
+	if errors.Is(err, fs.ErrNotExist) {
+		real, err = named, nil // its flag reports that
+	}
+	if err != nil {
+		return "", f.errorAt(e.line, "%s: %v", e.key, err)
+	}
+	if !f.mayName(real) {
+		return "", f.errorAt(e.line, "%s: %s leads out of the repository's files", e.key, path)
+	}
+	return f.relative(named), nil
+}
+
+// mayName reports whether an absolute path is among the repository's files. Those of git itself may hold a login.
+func (f *File) mayName(path string) bool {
+	isGits := func(name string) bool { return strings.EqualFold(name, ".git") }
+	return subpath.Contains(f.top, path) && !slices.ContainsFunc(strings.Split(path[len(f.top):], string(filepath.Separator)), isGits)
+}
+
+func (f *File) errorAt(line int, format string, args ...any) error {
+	return fmt.Errorf("%s:%d: %s", f.Path, line, fmt.Sprintf(format, args...))
+}

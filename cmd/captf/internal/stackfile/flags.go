@@ -1,0 +1,171 @@
+package stackfile
+
+import (
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// Command is a command line that names a stack.
+type Command struct {
+	// Given has the command's flags, with those parsed that the person has typed.
+	Given *pflag.FlagSet
+	// Op is the operation of captf launch, or empty for any other command.
+	Op naming.Op
+}
+
+func (c Command) value(name string) string {
+	if !c.Given.Changed(name) {
+		return ""
+	}
+	return c.Given.Lookup(name).Value.String()
+}
+
+// PlansOrApplies reports whether the command is an apply or its plan, which may begin a new stack.
+func (c Command) PlansOrApplies() bool {
+	return c.Op == naming.Apply || c.Op == naming.Plan && c.value("destroy") != "true"
+}
+
+// namedSource returns the flag with which the person has named a root module, or "".
+func (c Command) namedSource() string {
+	for _, key := range keys() {
+		if roles[key] == source && c.Op != "" && c.Given.Changed(key) {
+			return key
+		}
+	}
+	return ""
+}
+
+// takes reports whether the command takes a key from the file. named is [Command.namedSource].
+func (c Command) takes(key, named string) bool {
+	if c.Given.Lookup(key) == nil || c.Given.Changed(key) && !isVariable(key) {
+		return false
+	}
+	repeatsLastApply := c.value("keep-root") != "false" && (!c.PlansOrApplies() || c.value("recorded") == "true")
+	switch roles[key] {
+	case source:
+		return c.Op != "" && !repeatsLastApply && named == ""
+	case input:
+		return c.Op != "" && (!repeatsLastApply || named != "")
+	case check:
+		return c.PlansOrApplies()
+	case setting:
+		return c.Op != "" || key == "cluster-name" // other commands have flags of the same names, such as debug's
+	}
+	return true
+}
+
+// Flags returns the arguments that the stack adds to a command. They have to come before the person's own.
+func (s *Stack) Flags(c Command) (args []string, err error) {
+	named := c.namedSource()
+	for _, e := range s.settings {
+		if !c.takes(e.key, named) {
+			continue
+		}
+		for _, value := range e.values {
+			if isPath(e.key, value) {
+				value, err = s.file.resolve(e, value)
+			}
+			if err != nil {
+				return nil, err
+			}
+			args = append(args, "--"+e.key+"="+value)
+		}
+	}
+	return args, nil
+}
+
+// Contradiction returns an error if the command line names another place or root module than the file does.
+func (s *Stack) Contradiction(c Command) error {
+	for _, e := range s.settings {
+		given := e.key
+		if roles[e.key] == source {
+			given = c.namedSource()
+		}
+		if roles[e.key] != place && roles[e.key] != source || !c.Given.Changed(given) {
+			continue
+		}
+		if given != e.key || !s.file.isSame(e.key, e.values[0], c.value(given)) {
+			return s.file.errorAt(e.line, "%s has %s: %s, but the command has --%s %s", s.Name, e.key, e.values[0], given, c.value(given))
+		}
+	}
+	return nil
+}
+
+// isSame reports whether a value of the file means what the person has typed.
+func (f *File) isSame(key, ofFile, typed string) bool {
+	if !isPath(key, ofFile) {
+		return ofFile == typed
+	}
+	one, errOne := physical(filepath.Join(f.dir, ofFile))
+	other, errOther := physical(typed)
+	return errOne == nil && errOther == nil && one == other
+}
+
+// Shorten returns a recorded command without the flags that the stack supplies. The paths of that command start at the top
+// of the repository. It returns false if the file would give the command another root module or other variables.
+func (s *Stack) Shorten(long relaunch.Command, flags *pflag.FlagSet) (short relaunch.Command, ok bool) {
+	for _, name := range []string{"recorded", "destroy", "keep-root"} { // these decide what the file supplies
+		if value := long.Value(name); value != "" {
+			_ = flags.Set(name, value) // it was parsed when it was recorded
+		}
+	}
+	c, short := Command{Given: flags, Op: long.Op}, long
+	for _, e := range s.settings {
+		if !c.takes(e.key, "") {
+			continue
+		}
+		rest, isGiven := without(short.Flags, e.key, s.file.asRecorded(e))
+		switch {
+		case isGiven:
+			short.Flags = rest
+		case roles[e.key] == source, isVariable(e.key), roles[e.key] == input && long.Value(e.key) == "":
+			return long, false
+		}
+	}
+	return short, true
+}
+
+// asRecorded returns the values of an entry as a recorded command has them.
+func (f *File) asRecorded(e entry) []string {
+	values := slices.Clone(e.values)
+	for i, value := range values {
+		switch {
+		case e.key == "var":
+			values[i], _, _ = strings.Cut(value, "=")
+		case isPath(e.key, value) && isTop(f.top):
+			values[i] = path.Join(".", filepath.ToSlash(f.dir[len(f.top):]), value)
+		case isPath(e.key, value):
+			values[i] = path.Join(filepath.ToSlash(f.dir), value)
+		}
+	}
+	return values
+}
+
+// without removes the flags of this name, if they have exactly these values. Variables may go on with others.
+func without(flags []relaunch.Flag, name string, values []string) (rest []relaunch.Flag, ok bool) {
+	for _, f := range flags {
+		switch {
+		case f.Name != name, len(values) == 0 && isVariable(name):
+			rest = append(rest, f)
+		case len(values) > 0 && isSameValue(f.Value, values[0]):
+			values = values[1:]
+		default:
+			return flags, false
+		}
+	}
+	return rest, len(values) == 0
+}
+
+// isSameValue also knows that a duration such as 3h is recorded as 3h0m0s.
+func isSameValue(recorded, ofFile string) bool {
+	duration, err := time.ParseDuration(ofFile)
+	return recorded == ofFile || err == nil && recorded == duration.String()
+}

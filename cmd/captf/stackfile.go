@@ -1,0 +1,150 @@
+package main
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+const (
+	stackFileFlag = "stack-file"
+	noStackFile   = "none"
+	withoutFile   = "--" + stackFileFlag + "=" + noStackFile
+)
+
+// onlyReading has the commands that change nothing, so that their flags may contradict the stack file.
+var onlyReading = []string{
+	"debug", "doctor", "history", "launch attach", "launch plan", "lease show", "lock show", "logs", "output", "plan show",
+	"state backups", "state diff", "state explain", "state pull", "state rescue", "state show", "status",
+}
+
+// readStackFile returns the file that the value of --stack-file chooses, or nil if there is none.
+func (a *app) readStackFile(named string) (*stackfile.File, error) {
+	if named == noStackFile {
+		return nil, nil
+	}
+	path := named
+	if path == "" {
+		path = stackfile.Find()
+	}
+	if path == "" {
+		return nil, nil
+	}
+	all := &pflag.FlagSet{}
+	addFlagsBelow(all, a.trial().newRootCommand())
+	file, err := stackfile.Read(path, all.Lookup)
+	if err != nil {
+		return nil, cmdline.Usage(err)
+	}
+	return file, nil
+}
+
+// addFlagsBelow adds the flags of c and of all commands below it. Of several with one name it keeps the first, and those
+// of launch come first.
+func addFlagsBelow(all *pflag.FlagSet, c *cobra.Command) {
+	if apply, _, _ := c.Find([]string{"launch", "apply"}); !c.HasParent() {
+		addFlagsBelow(all, apply)
+	}
+	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if all.Lookup(f.Name) == nil {
+			all.AddFlag(&pflag.Flag{Name: f.Name, Value: f.Value}) // without its shorthand, which two may share
+		}
+	})
+	for _, sub := range c.Commands() {
+		addFlagsBelow(all, sub)
+	}
+}
+
+// trial returns an app whose flags can be parsed without any effect on this one.
+func (a *app) trial() *app { return &app{name: a.name, streams: a.streams, flags: newConfigFlags()} }
+
+// withStackFile returns the arguments with the flags that the stack file has for the stack which they name, and marks
+// those flags in c, the command that they call.
+func (a *app) withStackFile(c *cobra.Command, args []string) ([]string, error) {
+	trial := a.trial()
+	parsed, rest, _ := trial.newRootCommand().Find(args)
+	namesStack := strings.Contains(parsed.Use, "STACK") || strings.Contains(parsed.Use, "SOURCE")
+	if !namesStack || parsed.ParseFlags(rest) != nil || parsed.Flags().NArg() == 0 || cmdline.CheckNotEmpty(parsed.Flags()) != nil {
+		return args, nil // the command reports what is wrong, or prints its help
+	}
+	file, err := a.readStackFile(trial.stackFile)
+	if file == nil {
+		return args, err
+	}
+	path := strings.TrimPrefix(parsed.CommandPath(), a.name+" ")
+	command := stackfile.Command{Given: parsed.Flags()}
+	if operation, isLaunch := strings.CutPrefix(path, "launch "); isLaunch {
+		command.Op, _ = naming.ParseOp(operation) // attach and cancel are none
+	}
+	stack, err := namedIn(file, parsed)
+	switch {
+	case err != nil:
+		return nil, err
+	case stack == nil && command.PlansOrApplies():
+		return nil, cmdline.Usagef("%w: add it there, or give %s", file.Lacks(parsed.Flags().Arg(0)), withoutFile)
+	case stack == nil && strings.Contains(parsed.Use, "SOURCE"): // it names a file or an address
+		return args, nil
+	case stack == nil:
+		a.note(file.Lacks(parsed.Flags().Arg(0)).Error() + ", so that file is not used")
+		return args, nil
+	}
+	if err := stack.Contradiction(command); err != nil && !slices.Contains(onlyReading, path) {
+		return nil, cmdline.Usagef("%w: leave that flag out, or give %s", err, withoutFile)
+	}
+	supplied, err := stack.Flags(command)
+	if err != nil {
+		return nil, cmdline.Usage(err)
+	}
+	for _, arg := range supplied {
+		name, _, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
+		cmdline.MarkSupplied(c.Flag(name), file.Path)
+	}
+	a.file, a.typed = file, trial.programs().captf
+	a.note("using " + file.Path + " for " + stack.Name)
+	return slices.Concat(supplied, args), nil
+}
+
+// namedIn returns the stack of the file that a parsed command names, or nil.
+func namedIn(file *stackfile.File, parsed *cobra.Command) (*stackfile.Stack, error) {
+	first := stackOf(file, parsed.Flags().Arg(0))
+	if parsed.Name() != "diff" {
+		return first, nil
+	}
+	second := stackOf(file, parsed.Flags().Arg(1))
+	if first != nil && second != nil && placeOf(first) != placeOf(second) {
+		return nil, cmdline.Usagef("%s has %s and %s in different places: pull one of the states into a file first", file.Path, first.Name, second.Name)
+	}
+	return cmp.Or(first, second), nil
+}
+
+// stackOf returns the stack that an argument means, or nil. That may also name a copy of its state, or one of its Jobs.
+func stackOf(file *stackfile.File, arg string) *stackfile.Stack {
+	name, _, _ := strings.Cut(strings.TrimPrefix(arg, "job/"), "@")
+	target, err := inventory.ParseTarget(name)
+	if err != nil || target.Resource != "" || target.Kind != "" && target.Kind != naming.Cluster {
+		return nil
+	}
+	if stack := file.Stack(target.Name); stack != nil {
+		return stack
+	}
+	for i, s := range file.Stacks {
+		o := naming.Object{Kind: naming.Cluster, Namespace: cmp.Or(s.Value("namespace"), "default"), Name: s.Name}
+		if _, isItsJob := naming.ParseJob(o, name); isItsJob {
+			return &file.Stacks[i]
+		}
+	}
+	return nil
+}
+
+// place is where a stack is. An empty field leaves the choice to the kubeconfig.
+type place struct{ context, namespace string }
+
+func placeOf(s *stackfile.Stack) place { return place{s.Value("context"), s.Value("namespace")} }

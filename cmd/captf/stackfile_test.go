@@ -1,0 +1,279 @@
+package main
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/pflag"
+
+	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+const twoStacks = `defaults:
+  image: example.com/tofu:1
+  file: infra
+  var: team=a
+stacks:
+  stage:
+    namespace: infra-stage
+    var-file: envs/stage.tfvars
+  prod:
+    context: prod
+    namespace: infra-prod
+    var-file: [envs/prod.tfvars]
+    env-from-secret: [aws-prod]
+    require-approval: True
+    policy: /policy
+    deadline: 3h
+  no:
+    root: /src
+    var: []
+  1.10:
+`
+
+// inRepository makes a new repository with this stack file the current folder, and returns its top.
+func inRepository(t testing.TB, text string) string {
+	top := filepath.Join(t.TempDir(), "clone")
+	for name, content := range map[string]string{".git/config": "", "captf.yaml": text, "infra/main.tf": "", "envs/prod.tfvars": "", "../outside": ""} {
+		filetest.Put(t, filepath.Join(top, name), content)
+	}
+	t.Chdir(top)
+	return top
+}
+
+// supply returns the flags that the stack file adds to a command line, or else the error.
+func supply(line string) (added, notes string) {
+	var out strings.Builder
+	a := &app{name: "captf", streams: streams{ErrOut: &out}, flags: newConfigFlags()}
+	typed := strings.Fields(line)
+	c, _, _ := a.newRootCommand().Find(typed)
+	args, err := a.withStackFile(c, typed)
+	if err != nil {
+		return "error: " + err.Error(), out.String()
+	}
+	return strings.Join(args[:len(args)-len(typed)], " "), out.String()
+}
+
+func TestEachCommandTakesItsKeysFromTheStackFile(t *testing.T) {
+	inRepository(t, twoStacks)
+	const (
+		place    = "--context=prod --namespace=infra-prod"
+		root     = "--image=example.com/tofu:1 --file=infra --var=team=a "
+		inputs   = root + place + " --var-file=envs/prod.tfvars --env-from-secret=aws-prod"
+		recorded = place + " --env-from-secret=aws-prod"
+	)
+	job, _ := naming.JobName(naming.Object{Kind: naming.Cluster, Namespace: "infra-prod", Name: "prod"}, naming.Apply, 1, "", "")
+	for line, want := range map[string]string{
+		"launch apply prod":                 inputs + " --require-approval=true --policy=/policy --deadline=3h",
+		"launch plan tc/prod":               inputs + " --policy=/policy --deadline=3h",
+		"launch plan prod --var team=b":     inputs + " --policy=/policy --deadline=3h",
+		"launch plan prod --deadline 1h":    inputs + " --policy=/policy",
+		"launch plan prod --recorded":       recorded + " --policy=/policy --deadline=3h",
+		"launch plan prod --destroy":        recorded + " --deadline=3h",
+		"launch destroy prod":               recorded + " --require-approval=true --deadline=3h",
+		"launch drift prod":                 recorded + " --deadline=3h",
+		"launch recover prod":               recorded + " --deadline=3h",
+		"launch exec prod -- state list":    recorded + " --deadline=3h",
+		"launch exec stage -f infra -- a":   "--image=example.com/tofu:1 --var=team=a --namespace=infra-stage --var-file=envs/stage.tfvars",
+		"launch apply no":                   "--image=example.com/tofu:1 --root=/src",
+		"launch apply 1.10 -n any":          strings.TrimSpace(root),
+		"launch attach " + job:              place,
+		"launch cancel prod":                place,
+		"status prod":                       place,
+		"status prod -n other":              "--context=prod",
+		"logs prod 1a2b":                    place,
+		"output prod":                       place,
+		"doctor prod":                       place,
+		"debug prod":                        place,
+		"plan show prod":                    place,
+		"state pull prod@3":                 place,
+		"state diff old.tfstate prod":       place,
+		"state forget prod -n infra-prod":   "--context=prod",
+		"status old":                        "",
+		"launch destroy old":                "",
+		"launch plan old --destroy":         "",
+		"status workspace/prod":             "",
+		"state ls":                          "",
+		"launch apply x --stack-file none":  "",
+		"launch apply prod --help":          "",
+		"launch plan 1.10 -f envs":          "--image=example.com/tofu:1 --var=team=a",
+		"launch apply 1.10 -f ./infra/":     "--image=example.com/tofu:1 --var=team=a",
+		"launch apply prdo":                 `error: captf.yaml has no stack "prdo" (did you mean prod?): add it there, or give --stack-file=none`,
+		"launch plan new":                   `error: captf.yaml has no stack "new"`,
+		"launch apply prod -n infra-stage":  "error: captf.yaml:11: prod has namespace: infra-prod, but the command has --namespace infra-stage",
+		"launch destroy prod --context dev": "error: captf.yaml:10: prod has context: prod, but the command has --context dev",
+		"launch apply prod -f envs":         "error: captf.yaml:3: prod has file: infra, but the command has --file envs",
+		"launch apply prod --root /src":     "error: captf.yaml:3: prod has file: infra, but the command has --root /src",
+		"state purge prod -n other":         "error: captf.yaml:11:",
+		"state diff stage prod":             "error: captf.yaml has stage and prod in different places",
+	} {
+		got, notes := supply(line)
+		if got != want && !(strings.HasPrefix(want, "error") && strings.HasPrefix(got, want)) {
+			t.Errorf("%s:\n got %s\nwant %s", line, got, want)
+		}
+		if strings.HasPrefix(got, "--") != strings.HasPrefix(notes, "using captf.yaml for ") || strings.Count(notes, "\n") > 1 {
+			t.Errorf("%s says %q", line, notes)
+		}
+	}
+}
+
+func TestStackFileIsFoundUpToTheTopOfTheRepository(t *testing.T) {
+	top := inRepository(t, twoStacks)
+	t.Chdir("envs")
+	if got, notes := supply("launch plan stage"); !strings.Contains(got, "--file=../infra ") || !strings.HasSuffix(got, "=stage.tfvars") || !strings.Contains(notes, "../captf.yaml") {
+		t.Errorf("below the file: %s\n%s", got, notes)
+	}
+	filetest.Put(t, filepath.Join(top, "inner/.git"), "gitdir: elsewhere")
+	t.Chdir("../inner")
+	if got, notes := supply("launch plan stage"); got+notes != "" {
+		t.Errorf("in another repository: %s\n%s", got, notes)
+	}
+	if got, _ := supply("launch plan stage --stack-file ../captf.yaml"); !strings.Contains(got, "--file=../infra ") {
+		t.Errorf("with the flag: %s", got)
+	}
+	if got, _ := supply("status stage --stack-file missing.yaml"); !strings.Contains(got, "error: ") {
+		t.Errorf("with a missing file: %s", got)
+	}
+}
+
+func TestBadStackFileIsRefusedWithItsLine(t *testing.T) {
+	top := inRepository(t, "")
+	if err := os.Symlink(filepath.Join(top, "../outside"), "link"); err != nil {
+		t.Fatal(err)
+	}
+	const head = "stacks:\n  prod:\n    "
+	rows := map[string]string{
+		"":                                      "1: it has no stacks",
+		"stack:\n  prod:":                       `1: unknown key "stack" (did you mean stacks?)`,
+		"stacks: [prod]":                        "1: stacks: want keys with values, not a list",
+		"stacks:\n  prod:\n  prod:":             `3: stacks has the key "prod" already, in line 2`,
+		"stacks:\n  Prod $(id):":                `2: "Prod $(id)" is not the name of a stack`,
+		"stacks:\n  prod:\n---\nstacks:":        "3: it has more than one document",
+		"stacks:\n  a: &a {}\n  prod: *a":       "3: prod: want keys with values, not an alias",
+		"stacks:\n\tprod:":                      " yaml: line 2:",
+		head + "var-files: a":                   `3: unknown key "var-files" (did you mean var-file?)`,
+		head + "file: a\n    file: b":           `4: prod has the key "file" already, in line 3`,
+		head + "namespace: [a, b]":              "3: namespace: want a value as for --namespace, not a list",
+		head + "namespace:":                     "3: namespace: want a value as for --namespace, not nothing",
+		head + "var: {a: b}":                    "3: var: want a value as for --var, not keys with values",
+		head + "deadline: 3":                    "3: deadline: must be a duration",
+		head + "spot: yes":                      `3: spot: want true or false, not "yes"`,
+		head + "require-approval: F":            "3: require-approval: false would lift a safeguard",
+		head + "policy: none":                   "3: policy: none would lift a safeguard",
+		head + "on-unknown: continue":           "3: on-unknown: continue would lift a safeguard",
+		head + "var-file: ../outside":           "3: var-file: ../outside leads out of the repository's files",
+		head + "backend-config: /etc/passwd":    "3: backend-config: /etc/passwd leads out",
+		head + "include: .git/config":           "3: include: .git/config leads out",
+		head + "job-patch: link":                "3: job-patch: link leads out",
+		"defaults: {yes: true}\nstacks: {prod}": "1: yes is not for this file",
+	}
+	for key := range strings.FieldsSeq("auto-approve approve force target replace recorded keep-root adopt-by-name kubeconfig server token as stack-file") {
+		rows[head+key+": a"] = "3: " + key + " is not for this file"
+	}
+	for text, want := range rows {
+		filetest.Put(t, "captf.yaml", text)
+		if got, _ := supply("launch apply prod"); !strings.HasPrefix(got, "error: captf.yaml:"+want) {
+			t.Errorf("%q:\n got %s\nwant %s", text, got, want)
+		}
+	}
+	program{}.run(t, "stacks").want(t, 2, "captf.yaml:")
+	program{}.run(t, "version").want(t, 0)
+}
+
+func TestStackFileAsPeopleSaveIt(t *testing.T) {
+	inRepository(t, twoStacks)
+	want, _ := supply("launch apply prod")
+	for name, text := range map[string]string{"CRLF": strings.ReplaceAll(twoStacks, "\n", "\r\n"), "byte order mark": "\ufeff" + twoStacks} {
+		filetest.Put(t, "captf.yaml", text)
+		if got, _ := supply("launch apply prod"); got != want {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+	var listed []stackView
+	program{}.run(t, "stacks", "-o", "json").decode(t, &listed)
+	if !slices.Equal(listed, []stackView{{"stage", "", "infra-stage"}, {"prod", "prod", "infra-prod"}, {Name: "no"}, {Name: "1.10"}}) {
+		t.Errorf("the stacks are %+v", listed)
+	}
+}
+
+// Whatever a damaged file says, it is refused by name, or gives only flags that a file may give.
+func TestDamagedStackFiles(t *testing.T) {
+	inRepository(t, "")
+	pieces := []string{"", ":", "-", " ", "\n", "[", "]", "{", "*a", "&a ", "!!binary ", "? ", "'", "\x00", "\xff", "../", "<<: ", "\n    auto-approve: true\n"}
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 300 {
+		at := random.IntN(len(twoStacks))
+		text := twoStacks[:at] + pieces[random.IntN(len(pieces))] + twoStacks[min(at+random.IntN(3), len(twoStacks)):]
+		filetest.Put(t, "captf.yaml", text)
+		got, _ := supply("launch apply prod")
+		if isRefused := strings.HasPrefix(got, "error: "); isRefused && !strings.Contains(got, "captf.yaml") || !isRefused && (strings.Contains(got, "--auto-approve") || strings.Contains(got, "file=../")) {
+			t.Errorf("%q: %s", text, got)
+		}
+	}
+}
+
+// A new flag of a launch needs a decision: is it a key, or only for the command line?
+func TestEachFlagOfALaunchIsAKeyOrForOneRun(t *testing.T) {
+	inRepository(t, "")
+	forOneRun := strings.Fields(`adopt-by-name approve auto-approve backup destroy detach dry-run fail-on-drift keep-root lineage note output
+		plan-json recorded refresh replace target`)
+	for _, op := range []naming.Op{naming.Apply, naming.Plan, naming.Drift, naming.Restore} {
+		launchFlags(op).VisitAll(func(f *pflag.Flag) {
+			filetest.Put(t, "captf.yaml", "stacks:\n  prod:\n    "+f.Name+": true")
+			if got, _ := supply("status prod"); strings.Contains(got, "is not for this file") != slices.Contains(forOneRun, f.Name) {
+				t.Errorf("--%s: %s", f.Name, got)
+			}
+		})
+	}
+}
+
+func TestPrintedCommandIsShortForAStackOfTheFile(t *testing.T) {
+	inRepository(t, twoStacks)
+	t.Chdir("envs")
+	file, err := (&app{name: "captf"}).readStackFile("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const asFile = "file=infra image=example.com/tofu:1 deadline=3h0m0s env-from-secret=aws-prod policy=/policy var=team var-file=envs/prod.tfvars"
+	for flags, want := range map[string]string{
+		asFile:                         "captf launch apply prod",
+		asFile + " var=team memory=1G": "captf launch apply prod --var team --memory 1G",
+		"recorded=true deadline=1h":    "captf launch apply prod --recorded true --deadline 1h",
+		"file=old":                     "captf --context=prod --stack-file=none launch apply prod -n infra-prod -f old",
+		strings.Replace(asFile, "prod.tfvars", "stage.tfvars", 1): "captf --context=prod --stack-file=none launch apply prod -n infra-prod -f infra --image ",
+	} {
+		c := relaunch.Command{Op: naming.Apply}
+		for flag := range strings.FieldsSeq(flags) {
+			name, value, _ := strings.Cut(flag, "=")
+			c.Flags = append(c.Flags, relaunch.Flag{Name: name, Value: value})
+		}
+		cl := &cluster{captf: "captf --context=prod", short: "captf", typed: "prod", file: file}
+		got := cl.line(&inventory.Stack{Entry: &inventory.Entry{Object: naming.Object{Kind: naming.Cluster, Namespace: "infra-prod", Name: "prod"}}}, c)
+		if got != want && !(strings.HasSuffix(want, " ") && strings.HasPrefix(got, want)) {
+			t.Errorf("%s:\n got %s\nwant %s", flags, got, want)
+		}
+	}
+}
+
+// BenchmarkStackFile gives the time that a file of 500 stacks adds to a command.
+func BenchmarkStackFile(b *testing.B) {
+	var text strings.Builder
+	text.WriteString(twoStacks)
+	for i := range 500 {
+		fmt.Fprintf(&text, "  s%d:\n    namespace: n%[1]d\n    var-file: [envs/s%[1]d.tfvars]\n    env-from-secret: [aws]\n    deadline: 3h\n", i)
+	}
+	inRepository(b, text.String())
+	for b.Loop() {
+		if got, _ := supply("launch apply s499"); !strings.Contains(got, "n499") {
+			b.Fatal(got)
+		}
+	}
+}
