@@ -51,13 +51,18 @@ func TestGoIsQuoted(t *testing.T) {
 func TestExamplesAreQuoted(t *testing.T) {
 	for _, c := range []struct{ page, language, example string }{
 		{"../README.md", "yaml", "deploy/examples/apply.yaml"},
+		{"../README.md", "yaml", "examples/captf.yaml"},
 		{"job.md", "yaml", "deploy/examples/apply.yaml"},
 		{"controller.md", "yaml", "examples/controller/hello.yaml"},
 		{"tutorial.md", "hcl", "examples/tutorial/main.tf"},
+		{"tutorial.md", "yaml", "examples/captf.yaml"},
+		{"launch.md", "yaml", "examples/environments/captf.yaml"},
 		{"modules.md", "hcl", "examples/modules/envs/prod/main.tf"},
 	} {
 		quoted := blocks(lines(t, c.page), c.language)
 		quoted = slices.DeleteFunc(quoted, func(block string) bool { return strings.Contains(block, "wrap, --, terragrunt") }) // e2e/wrap runs that command
+		isStackFile := filepath.Base(c.example) == "captf.yaml"
+		quoted = slices.DeleteFunc(quoted, func(block string) bool { return strings.Contains(block, "stacks:") != isStackFile })
 		if len(quoted) == 0 || !strings.Contains(lines(t, "../"+c.example), quoted[0]) {
 			t.Errorf("%s does not begin with a part of %s", c.page, c.example)
 		}

@@ -32,7 +32,7 @@ func followTutorial(t *testing.T, archive string) {
 	has(t, manifests, "kind: Namespace", "kind: ServiceAccount", "kind: RoleBinding")
 
 	applied := sh(t, archive, `./captf-runner run --local --op apply --bin "$1" --module "$2" 2>&1`,
-		tools.Bin(t, "tofu"), named(`captf launch plan .* -f ([\w/]+)`)[0])
+		tools.Bin(t, "tofu"), "examples/"+named(`(?m)^    file: (\w+)$`)[0])
 	has(t, applied, "10.0.0.0/16")
 }
 

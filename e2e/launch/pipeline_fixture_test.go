@@ -61,7 +61,6 @@ type pipeline struct {
 	repos  gittest.Repos
 	origin string // the directory of the repository
 	files  string // the objects of the provider probe
-	stacks string
 	secret string // what the CI service gives for EXAMPLE_SECRET
 	// cancelAt, if set, makes a script die once it has printed this text. No pod runs meanwhile.
 	cancelAt string
@@ -89,10 +88,10 @@ func eachService(t *testing.T, test func(*pipeline, service)) {
 }
 
 func newPipeline(t *testing.T) *pipeline {
-	p := &pipeline{site: newSite(t, tools.Runtimes(t)[0], ""), repos: gittest.New(t), stacks: "prod", comments: []string{"<!-- captf prod -->"}}
+	p := &pipeline{site: newSite(t, tools.Runtimes(t)[0], ""), repos: gittest.New(t), comments: []string{"<!-- captf prod -->"}}
 	p.files = p.withFiles()
 	p.secret = exampleSecret
-	p.repos.Commit("infra", nil)
+	p.listStacks("", "prod")
 	p.origin = p.repos.Git("infra", "rev-parse", "--show-toplevel")
 	home := t.TempDir()
 	p.check(os.Symlink(tools.Build(t, "./cmd/captf"), filepath.Join(home, "captf")))
@@ -107,7 +106,20 @@ func newPipeline(t *testing.T) *pipeline {
 // nameNamespace gives the context a namespace without any right, and lets prod name its own.
 func (p *pipeline) nameNamespace() {
 	p.wantCode(p.shell(tools.Bin(p, "kubectl")+" config set-context --current --namespace elsewhere"), 0)
-	p.stacks = "prod:" + p.object.Namespace
+	p.listStacks(p.object.Namespace, "prod")
+}
+
+// listStacks commits a stack file. The root of each stack is in envs/STACK. Without a namespace they use the context's.
+func (p *pipeline) listStacks(namespace string, names ...string) {
+	text := "defaults:\n  image: stock\n"
+	if namespace != "" {
+		text += "  namespace: " + namespace + "\n"
+	}
+	text += "stacks:\n"
+	for _, name := range names {
+		text += fmt.Sprintf("  %s:\n    file: envs/%[1]s\n", name)
+	}
+	p.commit("main", map[string]string{"captf.yaml": text})
 }
 
 func (p *pipeline) readYAML(path string, into any) {
@@ -174,7 +186,6 @@ func (p *pipeline) shell(script string, variables ...map[string]string) int {
 			cmd.Env = append(cmd.Env, name+"="+value)
 		}
 	}
-	cmd.Env = append(cmd.Env, "STACKS="+p.stacks)
 	p.check(cmd.Start())
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()

@@ -44,7 +44,7 @@ type gitHubStep struct {
 
 func newGitHub(p *pipeline) *gitHub {
 	g := &gitHub{pipeline: p, values: map[string]string{
-		"vars.CAPTF_IMAGE": "stock", "vars.CAPTF_HAS_REVIEWERS": "true", "inputs.hash": "",
+		"vars.CAPTF_HAS_REVIEWERS": "true", "inputs.hash": "",
 		"github.server_url": "https://github.example", "github.repository": "team/infra", "github.token": "token",
 		"github.event.number": "7", "github.run_attempt": "1",
 	}}
@@ -60,14 +60,13 @@ func (g *gitHub) start(event string, code int) map[string]applyJob {
 	branch, commit := g.trigger(event)
 	g.values["github.ref"] = branch
 	outputs := g.runJob("plan", event, commit, code)
-	var matrix []struct{ Stack, Namespace, Hash string }
+	var matrix []struct{ Stack, Hash string }
 	g.check(json.Unmarshal([]byte(cmp.Or(strings.TrimPrefix(outputs, "waiting="), "[]")), &matrix))
 	jobs := map[string]applyJob{}
 	for _, row := range matrix {
 		jobs[row.Stack] = func(code int) {
 			g.Helper()
 			g.values["matrix.stack"] = row.Stack
-			g.values["matrix.namespace"] = row.Namespace
 			g.values["matrix.hash"] = row.Hash
 			g.runJob("apply", event, commit, code)
 		}

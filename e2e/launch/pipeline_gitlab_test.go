@@ -89,7 +89,7 @@ func (g *gitLab) runJob(job gitLabJob, variables map[string]string, source, comm
 	g.Helper()
 	g.jobs++
 	env := map[string]string{
-		"IMAGE": "stock", "COMMENT_TOKEN": "token", "EXAMPLE_SECRET": g.secret,
+		"COMMENT_TOKEN": "token", "EXAMPLE_SECRET": g.secret,
 		"CI_PIPELINE_SOURCE": source, "CI_DEFAULT_BRANCH": "main", "CI_JOB_URL": "https://gitlab.example/jobs/" + strconv.Itoa(g.jobs),
 		"CI_API_V4_URL": g.api, "CI_PROJECT_ID": "3", "CI_MERGE_REQUEST_IID": "7",
 	}

@@ -81,7 +81,7 @@ func TestPipelineKeepsProductionEqualToMain(t *testing.T) {
 
 func TestPipelineServesEachStack(t *testing.T) {
 	eachService(t, func(p *pipeline, ci service) {
-		p.stacks = "stage prod"
+		p.listStacks("", "stage", "prod")
 		roots := map[string]string{
 			"envs/stage/main.tf": p.fileRoot("stage", "var.misspelt"),
 			"envs/prod/main.tf":  p.fileRoot("prod", `"${file("../../sub/text")} ${file("large.bin")} ${var.example_secret}"`),
@@ -170,7 +170,7 @@ func TestPipelineCancelsOnlyItsOwnJob(t *testing.T) {
 
 		p.Log("the pipeline waits for the Job of a colleague")
 		p.cancelAt = "no pod may run"
-		p.shell(`captf launch plan prod -f envs/prod --image stock --detach -n `+p.object.Namespace, map[string]string{"TF_VAR_example_secret": "other"})
+		p.shell(`captf launch plan prod --detach`, map[string]string{"TF_VAR_example_secret": "other"})
 		words := strings.Fields(p.output)
 		p.cancelAt = words[len(words)-1] // the Job's name
 		approve(cancelled)
@@ -181,7 +181,7 @@ func TestPipelineCancelsOnlyItsOwnJob(t *testing.T) {
 		p.cancelAt = jobStarted
 		approve(cancelled)
 		wantStopped(1)
-		p.stacks += " never-planned:" + p.object.Namespace
+		p.listStacks(p.object.Namespace, "prod", "never-planned")
 		ci.start(push, cancelled)
 		wantStopped(2)
 

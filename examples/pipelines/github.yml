@@ -1,4 +1,4 @@
-# Copy to .github/workflows/. docs/pipelines.md says what the runner and the repository need.
+# Copy to .github/workflows/. It takes the stacks from captf.yaml. docs/pipelines.md says what the runner and the repository need.
 name: infrastructure
 on:
   pull_request:
@@ -11,9 +11,6 @@ on:
 permissions: {contents: read}
 defaults: {run: {shell: bash}}
 env:
-  # STACK:NAMESPACE, or STACK for the namespace of the context. The root of each is in envs/STACK.
-  STACKS: stage:infra-stage prod:infra-prod
-  IMAGE: ${{ vars.CAPTF_IMAGE }}
   TF_VAR_example_secret: ${{ secrets.EXAMPLE_SECRET }} # for each root that declares the variable example_secret
   # The note marks the Jobs of this run, so that a cancel stops no others.
   NOTE: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_id }}/attempts/${{ github.run_attempt }}
@@ -36,7 +33,6 @@ jobs:
         if: github.event_name != 'workflow_dispatch'
         env: {HAS_REVIEWERS: "${{ vars.CAPTF_HAS_REVIEWERS }}"}
         run: |
-          captf() { command captf "$@" ${namespace:+-n "$namespace"}; }
           # A plan that the policy has refused has no hash, so the note finds its Job.
           refused() {
             job=$(captf history "$stack" -o json | jq -er --arg note "$NOTE" 'first(.[] | select(.note == $note and .reason == "policy").job)') || return
@@ -48,9 +44,9 @@ jobs:
             for name in "${!TF_VAR_@}"; do
               [ -n "${!name}" ] || { echo "$name is empty: its secret is not set, or this run gets no secrets, like a pull request of Dependabot."; return 1; }
             done
-            # Without -f, this uses the root of the unfinished apply. A pull request's root must never write the state.
+            # This uses the root of the unfinished apply. A pull request's root must never write the state.
             captf launch recover "$stack" --note "$NOTE" || return
-            hash=$(captf launch plan "$stack" -f "envs/$stack" --image "$IMAGE" --note "$NOTE") || { refused; return 1; }
+            hash=$(captf launch plan "$stack" --note "$NOTE") || { refused; return 1; }
             [ -n "$hash" ] || return
             page=$(captf plan show "$stack" --hash "$hash" -o markdown) || return
             summary=$(captf plan show "$stack" --hash "$hash" -o json | jq -r .summary) || return
@@ -59,9 +55,9 @@ jobs:
           merged() {
             if [ "$summary" = "no changes" ]; then
               # This changes no resource. It records the root, which drift checks compare with.
-              captf launch apply "$stack" -f "envs/$stack" --image "$IMAGE" --approve "$hash" --require-approval --note "$NOTE"
+              captf launch apply "$stack" --approve "$hash" --require-approval --note "$NOTE"
             elif [ "$HAS_REVIEWERS" = true ]; then
-              waiting=$(jq -c --arg stack "$stack" --arg namespace "$namespace" --arg hash "$hash" '. + [{$stack, $namespace, $hash}]' <<<"${waiting:-[]}")
+              waiting=$(jq -c --arg stack "$stack" --arg hash "$hash" '. + [{$stack, $hash}]' <<<"${waiting:-[]}")
             else
               printf '%s\n\n' "To apply it: gh workflow run '$GITHUB_WORKFLOW' -f stack=$stack -f hash=$hash" | tee -a "$GITHUB_STEP_SUMMARY"
             fi
@@ -71,8 +67,8 @@ jobs:
             [ "$summary" = "no changes" ] || { echo "$stack differs from main: $summary"; return 1; }
           }
           failed="" waiting=""
-          for entry in $STACKS; do
-            stack=${entry%%:*} namespace=$(echo "$entry" | cut -s -d: -f2)
+          stacks=$(captf stacks -o json | jq -r '.[].name')
+          for stack in $stacks; do
             case $GITHUB_EVENT_NAME in
               push) plan && merged ;;
               schedule) plan && nightly ;;
@@ -86,8 +82,8 @@ jobs:
         if: github.event_name == 'workflow_dispatch'
         env: {STACK: "${{ inputs.stack }}", HASH: "${{ inputs.hash }}"}
         run: |
-          waiting=$(jq -cn '[env.STACKS | split(" ")[] | split(":") | select(.[0] == env.STACK) | {stack: .[0], namespace: (.[1] // ""), hash: env.HASH}]')
-          [ "$waiting" != "[]" ] || { echo "The stack must be one of: $STACKS"; exit 1; }
+          waiting=$(captf stacks -o json | jq -c 'map(select(.name == env.STACK) | {stack: .name, hash: env.HASH})')
+          [ "$waiting" != "[]" ] || { echo "captf.yaml has no such stack."; exit 1; }
           echo "waiting=$waiting" >>"$GITHUB_OUTPUT"
       - name: Comment
         if: ${{ !cancelled() && github.event_name == 'pull_request' }}
@@ -96,8 +92,8 @@ jobs:
           issues="$GITHUB_API_URL/repos/$GITHUB_REPOSITORY/issues"
           api() { curl --fail --silent --show-error --header "Authorization: Bearer $COMMENT_TOKEN" "$@"; }
           comments=$(api "$issues/$PR/comments?per_page=100")
-          for entry in $STACKS; do
-            stack=${entry%%:*}
+          stacks=$(captf stacks -o json | jq -r '.[].name')
+          for stack in $stacks; do
             mark="<!-- captf $stack -->"
             id=$(jq --arg mark "$mark" 'first(.[] | select(.user.login == "github-actions[bot]" and (.body | startswith($mark))).id)' <<<"$comments")
             if [ -n "$id" ]; then method=PATCH url="$issues/comments/$id"; else method=POST url="$issues/$PR/comments"; fi
@@ -107,9 +103,9 @@ jobs:
       - name: Cancel the Job of this run
         if: cancelled()
         run: |
-          for entry in $STACKS; do
-            stack=${entry%%:*} namespace=$(echo "$entry" | cut -s -d: -f2)
-            captf launch cancel "$stack" ${namespace:+-n "$namespace"} --note "$NOTE" || uncancelled=$stack
+          stacks=$(captf stacks -o json | jq -r '.[].name')
+          for stack in $stacks; do
+            captf launch cancel "$stack" --note "$NOTE" || uncancelled=$stack
           done
           [ -z "${uncancelled:-}" ]
   apply:
@@ -120,14 +116,14 @@ jobs:
       matrix: {include: "${{ fromJSON(needs.plan.outputs.waiting) }}"}
     runs-on: self-hosted
     environment: ${{ matrix.stack }} # its required reviewers are the approval
-    env: {STACK: "${{ matrix.stack }}", NAMESPACE: "${{ matrix.namespace }}", HASH: "${{ matrix.hash }}"}
+    env: {STACK: "${{ matrix.stack }}", HASH: "${{ matrix.hash }}"}
     steps:
       - uses: actions/checkout@v6
         # The head of main, so that the hash refuses a merge that has been reverted since.
         with: {ref: main, submodules: recursive, lfs: true, persist-credentials: false}
       - name: Apply
         # With exec, the signal of a cancel reaches captf, which then starts no Job.
-        run: exec captf launch apply "$STACK" ${NAMESPACE:+-n "$NAMESPACE"} -f "envs/$STACK" --image "$IMAGE" --approve "$HASH" --require-approval --note "$NOTE"
+        run: exec captf launch apply "$STACK" --approve "$HASH" --require-approval --note "$NOTE"
       - name: Cancel the Job of this run
         if: cancelled()
-        run: captf launch cancel "$STACK" ${NAMESPACE:+-n "$NAMESPACE"} --note "$NOTE"
+        run: captf launch cancel "$STACK" --note "$NOTE"

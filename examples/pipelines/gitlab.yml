@@ -1,9 +1,7 @@
-# Copy to .gitlab-ci.yml. docs/pipelines.md says what the runner and the project need.
+# Copy to .gitlab-ci.yml. It takes the stacks from captf.yaml. docs/pipelines.md says what the runner and the project need.
 default:
   image: $PIPELINE_IMAGE # a CI/CD variable: where you have pushed the image of images/captf
 variables:
-  # STACK:NAMESPACE, or STACK for the namespace of the context. The root of each is in envs/STACK.
-  STACKS: stage:infra-stage prod:infra-prod
   TF_VAR_example_secret: $EXAMPLE_SECRET # a masked CI/CD variable, for each root that declares the variable example_secret
   GIT_SUBMODULE_STRATEGY: recursive
 
@@ -27,9 +25,9 @@ variables:
     - |
       # The note marks the Jobs of this CI job, so that a cancel stops no others.
       if [ "$CI_JOB_STATUS" = canceled ]; then
-        for entry in $STACKS; do
-          stack=${entry%%:*} namespace=$(echo "$entry" | cut -s -d: -f2)
-          captf launch cancel "$stack" ${namespace:+-n "$namespace"} --note "$CI_JOB_URL" || uncancelled=$stack
+        stacks=$(captf stacks -o json)
+        for stack in $(echo "$stacks" | jq -r '.[].name'); do
+          captf launch cancel "$stack" --note "$CI_JOB_URL" || uncancelled=$stack
         done
         [ -z "${uncancelled:-}" ]
       fi
@@ -42,7 +40,6 @@ plan:
   resource_group: plan-$CI_COMMIT_REF_SLUG
   script:
     - |
-      captf() { command captf "$@" ${namespace:+-n "$namespace"}; }
       # A plan that the policy has refused has no hash, so the note finds its Job.
       refused() {
         job=$(captf history "$stack" -o json | jq -er --arg note "$CI_JOB_URL" 'first(.[] | select(.note == $note and .reason == "policy").job)') || return
@@ -52,9 +49,9 @@ plan:
       plan() {
         empty=$(awk 'BEGIN { for (name in ENVIRON) if (name ~ /^TF_VAR_/ && ENVIRON[name] == "") print name }') || return
         [ -z "$empty" ] || { echo "$empty is empty: its CI/CD variable is not set, or is protected and this branch is not."; return 1; }
-        # Without -f, this uses the root of the unfinished apply. A merge request's root must never write the state.
+        # This uses the root of the unfinished apply. A merge request's root must never write the state.
         captf launch recover "$stack" --note "$CI_JOB_URL" || return
-        hash=$(captf launch plan "$stack" -f "envs/$stack" --image "$IMAGE" --note "$CI_JOB_URL") || { refused; return 1; }
+        hash=$(captf launch plan "$stack" --note "$CI_JOB_URL") || { refused; return 1; }
         [ -n "$hash" ] || return
         summary=$(captf plan show "$stack" --hash "$hash" -o json | jq -r .summary) || return
         page=$(captf plan show "$stack" --hash "$hash" -o markdown)
@@ -62,9 +59,9 @@ plan:
       merged() {
         if [ "$summary" = "no changes" ]; then
           # This changes no resource. It records the root, which drift checks compare with.
-          captf launch apply "$stack" -f "envs/$stack" --image "$IMAGE" --approve "$hash" --require-approval --note "$CI_JOB_URL"
+          captf launch apply "$stack" --approve "$hash" --require-approval --note "$CI_JOB_URL"
         else
-          waiting="${waiting}apply $stack: {extends: .apply, variables: {STACK: '$stack', STACK_NAMESPACE: '$namespace', HASH: '$hash'}}\n"
+          waiting="${waiting}apply $stack: {extends: .apply, variables: {STACK: '$stack', HASH: '$hash'}}\n"
         fi
       }
       nightly() {
@@ -81,8 +78,8 @@ plan:
           api --request "$method" --data-urlencode body@- --output /dev/null "$notes"
       }
       failed="" waiting=""
-      for entry in $STACKS; do
-        stack=${entry%%:*} namespace=$(echo "$entry" | cut -s -d: -f2)
+      stacks=$(captf stacks -o json)
+      for stack in $(echo "$stacks" | jq -r '.[].name'); do
         page=""
         case $CI_PIPELINE_SOURCE in
           push | web) plan && merged ;;
@@ -116,4 +113,4 @@ approve:
   timeout: 5h # a Job and its three retries may each run for an hour, and take ten minutes to stop
   environment: $STACK # protect it to say who may approve
   script:
-    - captf launch apply "$STACK" ${STACK_NAMESPACE:+-n "$STACK_NAMESPACE"} -f "envs/$STACK" --image "$IMAGE" --approve "$HASH" --require-approval --note "$CI_JOB_URL"
+    - captf launch apply "$STACK" --approve "$HASH" --require-approval --note "$CI_JOB_URL"

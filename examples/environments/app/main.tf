@@ -1,4 +1,4 @@
-# One root module for all environments. The folder above has a variable file for each. See docs/modules.md.
+# One root module for all environments. The folder above has a variable file for each. See docs/launch.md.
 
 variable "cidr" {
   type = string
