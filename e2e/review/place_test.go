@@ -190,7 +190,7 @@ func stopsInAnotherCluster(t *testing.T, s *twoClusters) {
 	s.wantStop(t, "destroy", "--target=kubernetes_config_map_v1.a[0]")
 
 	s.logIn(t, s.home)
-	harness.WantChanges(t, s.wantSteps(t, "destroy", "init plan show-json destroy"), result.Changes{Destroy: 3})
+	harness.WantChanges(t, s.wantSteps(t, "destroy", "init plan destroy"), result.Changes{Destroy: 3})
 }
 
 func movesWithAnApproval(t *testing.T, s *twoClusters) {

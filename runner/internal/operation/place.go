@@ -33,8 +33,9 @@ type placeCheck struct {
 	// hasPassed is true once a plan has given no reason for doubt, or somebody has approved the plan with its doubt.
 	hasPassed bool
 	// hasMany is true if that plan had so many objects that their loss would be a reason for doubt.
-	hasMany      bool
-	askedForPlan bool // the run has set plansFirst
+	hasMany       bool
+	askedForPlan  bool // the run has set plansFirst
+	splitsDestroy bool // see [Operation.destroyAfterVerdict]
 }
 
 // guardsPlace is false under wrap, where the caller decides which commands run.
@@ -71,10 +72,14 @@ func (o *Operation) guardPlace(ctx context.Context) error {
 	if o.Op != naming.Apply && o.Op != naming.Destroy || o.Approval.needsPlan() || !o.needsPlaceCheck(ctx) {
 		return nil
 	}
-	if o.place.askedForPlan || slices.ContainsFunc(o.Dir.Providers(), mayOpenTunnel) {
+	switch {
+	case o.place.askedForPlan || slices.ContainsFunc(o.Dir.Providers(), mayOpenTunnel):
 		return o.checkPlace(ctx)
+	case o.Op == naming.Destroy && !o.mayInvokeActions():
+		o.place.splitsDestroy = true
+	default:
+		o.place.askedForPlan, o.Approval.plansFirst = true, true
 	}
-	o.place.askedForPlan, o.Approval.plansFirst = true, true
 	return nil
 }
 
