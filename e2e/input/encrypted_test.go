@@ -20,5 +20,7 @@ state { method = method.aes_gcm.a }`)
 	module := filetest.Tree(t, map[string]string{"main.tf": `variable "size" { default = "small" }` + "\n" + `resource "terraform_data" "a" { input = var.size }`})
 	f.Write(t, "main.tf", `variable "files" {}`+"\n"+`module "this" { source = "`+module+`" }`)
 	filetest.Put(t, module+"/terraform.tfvars", `size = "large"`)
-	harness.CheckText(t, f.Must(t, result.ExitUsage, "apply", "--pass-env=TF_ENCRYPTION").Result.Error.Tail, []string{"terraform.tfvars", "--root"})
+	for range 2 { // the first init writes an empty state, which only the runtime can read
+		harness.CheckText(t, f.Must(t, result.ExitUsage, "apply", "--pass-env=TF_ENCRYPTION").Result.Error.Tail, []string{"terraform.tfvars", "--root"})
+	}
 }

@@ -81,3 +81,22 @@ func TestRepeatedRunFromGitIsOnTheSameBranch(t *testing.T) {
 		t.Errorf("the two runs have seen %q", got)
 	}
 }
+
+func TestUntrackedSettingsOfTheBackendAreNoPrivateFile(t *testing.T) {
+	s := newSite(t, tools.AnyRuntime(t), `
+terraform {
+  backend "local" {}
+}
+resource "terraform_data" "a" {
+  provisioner "local-exec" { command = "true" }
+}`)
+	s.track()
+	s.write("backend.tfvars", `path = "/states/prod"`)
+	s.launch(0, "plan --dry-run --image stock -f DIR --backend-config DIR/backend.tfvars", "path=/states/prod")
+}
+
+func TestHugeConfigurationGetsTheRefusalOfItsSize(t *testing.T) {
+	s := newSite(t, tools.AnyRuntime(t), "")
+	s.check(os.Truncate(filepath.Join(s.dir, "main.tf"), 2<<30))
+	s.launch(2, "plan --image stock -f DIR", "it has more than 512 MiB")
+}
