@@ -26,6 +26,7 @@ const (
 	down    = 0 // the connection is refused
 	hangs   = 1 // until the request's deadline, as when packets are dropped
 	stopped = 2 // the caller cancels the request before an answer
+	loading = 3 // it refuses every request, also the question whether it is ready
 	ok      = http.StatusOK
 	refused = http.StatusForbidden
 )
@@ -36,12 +37,24 @@ type cancelKey struct{}
 // script is a server that gives these answers in turn, and repeats the last.
 type script []int
 
-func (s *script) RoundTrip(r *http.Request) (*http.Response, error) {
-	code := (*s)[0]
-	if len(*s) > 1 {
-		*s = (*s)[1:]
+// server plays a script. last is its last answer.
+type server struct {
+	script
+	last int
+}
+
+func (s *server) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Path == "/readyz" {
+		code := map[bool]int{true: refused, false: ok}[s.last == loading]
+		return &http.Response{StatusCode: code, Body: io.NopCloser(strings.NewReader(r.URL.Path))}, nil
+	}
+	code := s.script[0]
+	if s.last = code; len(s.script) > 1 {
+		s.script = s.script[1:]
 	}
 	switch code {
+	case loading:
+		code = refused
 	case down:
 		return nil, syscall.ECONNREFUSED
 	case stopped:
@@ -64,6 +77,8 @@ func TestRefusalIsRepeatedOnlyAfterAnOutage(t *testing.T) {
 		"a server that has restarted":       {script{down}, script{refused, refused, ok}, false, 4 * time.Second},
 		"one that first rejects the token":  {script{down, http.StatusUnauthorized}, script{refused, ok}, false, 2 * time.Second},
 		"a missing right after an outage":   {script{down}, script{refused}, true, 20 * time.Second},
+		"one that has held the connection":  {nil, script{loading, refused, ok}, false, 4 * time.Second},
+		"one that never gets ready":         {nil, script{loading}, true, 20 * time.Second},
 		"a missing right":                   {nil, script{refused, ok}, true, 0},
 		"a missing right once it is back":   {script{down, ok}, script{refused, ok}, true, 0},
 		"a missing right after a cancelled": {script{stopped}, script{refused, ok}, true, 0},
@@ -98,10 +113,10 @@ func TestLastingRefusalDelaysOnlyOneRequest(t *testing.T) {
 }
 
 // poster returns a function that sends a write to the server, through client-go and the wrapper.
-func poster(t *testing.T, server script) func() error {
+func poster(t *testing.T, answers script) func() error {
 	scheme := runtime.NewScheme()
 	metav1.AddToGroupVersion(scheme, schema.GroupVersion{Version: "v1"})
-	config := &rest.Config{Host: "127.0.0.1", Transport: &server, WrapTransport: restart.Outlast, QPS: -1}
+	config := &rest.Config{Host: "127.0.0.1", Transport: &server{script: answers}, WrapTransport: restart.Outlast, QPS: -1}
 	config.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
 	client, err := rest.UnversionedRESTClientFor(config)
 	if err != nil {
@@ -110,6 +125,6 @@ func poster(t *testing.T, server script) func() error {
 	return func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		return client.Post().Body([]byte("{}")).Do(context.WithValue(ctx, cancelKey{}, cancel)).Error()
+		return client.Post().AbsPath("/api/v1/secrets").Body([]byte("{}")).Do(context.WithValue(ctx, cancelKey{}, cancel)).Error()
 	}
 }
