@@ -46,3 +46,18 @@ func TestDigestChangesOnlyIfTheSecretIsSent(t *testing.T) {
 		t.Error("a digest must change with the object or the version, and with nothing else")
 	}
 }
+
+func TestVersionZeroCountsWhereItIsTheDefault(t *testing.T) {
+	for attributes, counts := range map[string]bool{
+		`"secret_data": "", "secret_data_wo_version": 0`:      true,
+		`"secret_data": null, "secret_data_wo_version": 0`:    true,
+		`"secret_data": "plain", "secret_data_wo_version": 0`: false,
+		`"data": null, "data_wo_revision": 0`:                 false,
+		`"password": null, "password_wo_version": null`:       false,
+	} {
+		const state = `{"version": 4, "resources": [{"mode": "managed", "type": "db", "name": "a", "instances": [{"attributes": {%s}}]}]}`
+		if _, got := Digests(fmt.Appendf(nil, state, attributes))["db.a"]; got != counts {
+			t.Errorf("%s: it counts: %t", attributes, got)
+		}
+	}
+}
