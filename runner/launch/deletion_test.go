@@ -3,6 +3,9 @@
 package launch
 
 import (
+	"crypto/rand"
+	"encoding/base64"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/test/jobtest"
+	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/runner/launch/internal/orphan"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/naming"
@@ -115,6 +119,21 @@ func TestReviewOfAnEmptyState(t *testing.T) {
 	m.starts(naming.Plan)
 }
 
+// appliedInTwoSecrets returns an applied object whose state is too large for one Secret.
+func appliedInTwoSecrets(t *testing.T) *managed {
+	m := manage(t)
+	m.spec.Template.Runtime = RuntimeTerraform
+	m.run(naming.Apply, jobtest.Succeeded)
+	m.collectState() // and put a larger one in its place, before the launcher sees it
+	random := make([]byte, state.ChunkSize)
+	_, _ = rand.Read(random)
+	const text = `{"version":4,"serial":1,"lineage":"l-1","resources":[{"mode":"managed","type":"a","name":"r","instances":[{"attributes":{"id":%q}}]}]}`
+	store := statetest.Cluster{Object: m.object.id, Suffix: naming.Suffix(m.object.id), Secrets: m.client.CoreV1().Secrets(m.object.id.Namespace)}
+	store.Put(t, statetest.Gzip(fmt.Appendf(nil, text, base64.StdEncoding.EncodeToString(random))))
+	m.comesTo(ReasonDone)
+	return m
+}
+
 func TestDestroyWithoutAWitness(t *testing.T) {
 	deleted := func(m *managed) {
 		m.collectWitness()
@@ -132,6 +151,21 @@ func TestDestroyWithoutAWitness(t *testing.T) {
 		deleted(m)
 		m.run(naming.Restore, jobtest.Succeeded)
 		m.starts(naming.Destroy)
+	})
+	for name, part := range map[string]int{"its first Secret was collected": 0, "its last Secret was collected": 1} {
+		t.Run(name, func(t *testing.T) {
+			m := appliedInTwoSecrets(t)
+			m.must(m.launcher.Clients.Secrets.Delete(m.Context(), naming.StateSecret(naming.Suffix(m.object.id), part), metav1.DeleteOptions{}))
+			deleted(m)
+			m.starts(naming.Restore)
+		})
+	}
+	t.Run("the state is damaged, and has all its Secrets", func(t *testing.T) {
+		m := appliedInTwoSecrets(t)
+		_, err := m.launcher.Clients.Secrets.Patch(m.Context(), m.stateName(), types.MergePatchType, []byte(`{"data":{"tfstate":"AAAA"}}`), metav1.PatchOptions{})
+		m.must(err)
+		deleted(m)
+		m.comesTo(string(state.Corrupt))
 	})
 	t.Run("the first apply was collected", func(t *testing.T) {
 		m := manage(t)
