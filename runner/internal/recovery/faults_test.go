@@ -2,11 +2,14 @@ package recovery
 
 import (
 	"bytes"
+	"context"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/journal"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
@@ -119,4 +122,38 @@ func TestRunWithoutTheRightToItsJournalWarns(t *testing.T) {
 	if !strings.Contains(log, "no journal") {
 		t.Errorf("the log is %q", log)
 	}
+}
+
+// refusingStore refuses to load the journal until a given time.
+type refusingStore struct {
+	journal.Store
+	until time.Time
+}
+
+func (r refusingStore) Load(ctx context.Context) ([]byte, string, error) {
+	if time.Now().Before(r.until) {
+		return nil, "", failure.New(result.ReasonRBAC, "", os.ErrPermission)
+	}
+	return r.Store.Load(ctx)
+}
+
+func TestRefusedJournalStopsAChange(t *testing.T) {
+	refusedFor := func(d time.Duration, op naming.Op, onUnknown naming.OnUnknown) func(*stack) {
+		return func(s *stack) {
+			s.created("aws_vm.a", "1")
+			s.op, s.onUnknown = op, onUnknown
+			s.configure = func(r *Recovery) {
+				r.Recorder.Journal.Store = refusingStore{r.Recorder.Journal.Store, time.Now().Add(d)}
+			}
+		}
+	}
+	const stops = "cannot tell what an earlier one has created"
+	scenarios{
+		"an apply":         {result.ExitFailed, "", stops, refusedFor(time.Hour, naming.Apply, "")},
+		"a destroy":        {result.ExitFailed, "", stops, refusedFor(time.Hour, naming.Destroy, "")},
+		"a short refusal":  {goesOn, "a=1", "", refusedFor(15*time.Second, naming.Apply, "")},
+		"told to continue": {goesOn, "", "no journal", refusedFor(time.Hour, naming.Apply, naming.OnUnknownContinue)},
+		"a plan":           {goesOn, "", "no journal", refusedFor(time.Hour, naming.Plan, "")},
+		"a drift check":    {goesOn, "", "no journal", refusedFor(time.Hour, naming.Drift, "")},
+	}.check(t)
 }
