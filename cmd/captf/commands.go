@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/stored/history"
@@ -17,21 +18,17 @@ import (
 // commandOf returns the command of captf launch that has started a run, or nil if none is recorded.
 func commandOf(r history.Run) *relaunch.Command { return relaunch.Decode(r.Command, launchFlags) }
 
-// line returns a command of the stack for a shell, without the flags that the stack file supplies.
+// line returns a command of the stack for a shell. It leaves to the stack file what that has given the command before.
 func (cl *cluster) line(s *inventory.Stack, c relaunch.Command) string {
-	stack := shell.Join(cl.name(s.Object), "-n", s.Object.Namespace)
-	if cl.file == nil || cl.file.Stack(s.Object.Name) == nil {
-		return c.Line(cl.captf, stack)
+	if cl.file != nil && c.StackFile == "" {
+		c.StackFile = cmdline.NoStackFile // the file would add to the command, or refuse it
 	}
-	listed := cl.file.Stack(s.Object.Name)
-	short, isAsFile := listed.Shorten(c, launchFlags(c.Op))
-	switch namespace := listed.Value("namespace"); {
-	case !isAsFile, namespace != "" && namespace != s.Object.Namespace:
-		return c.Line(cl.captf+" "+withoutFile, stack)
-	case namespace != "":
-		stack = listed.Name
+	if cl.file != nil && c.StackFile != cmdline.NoStackFile {
+		if listed := cl.file.Stack(s.Object.Name); listed != nil && listed.Value("namespace") == s.Object.Namespace {
+			return c.Line(cl.short, listed.Name)
+		}
 	}
-	return short.Line(cl.short, stack)
+	return c.Line(cl.captf, shell.Join(cl.name(s.Object), "-n", s.Object.Namespace))
 }
 
 // approving returns the command that carries out the plan with this hash, or "" unless r is a launch of that plan.

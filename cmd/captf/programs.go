@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
@@ -22,15 +23,15 @@ type programs struct {
 func (a *app) programs() programs {
 	flags := a.flags.given()
 	p := programs{captf: a.name + flags, kubectl: "kubectl" + flags}
-	if a.stackFile != "" {
-		p.captf += " --" + stackFileFlag + "=" + shell.Quote(a.stackFile)
+	if a.stackFile != "" && cmdline.Supplied(a.flags.flags.Lookup(cmdline.StackFileFlag)) == 0 {
+		p.captf += " --" + cmdline.StackFileFlag + "=" + shell.Quote(a.stackFile)
 	}
 	return p
 }
 
 // unshown are the flags left out of commands to copy: those commands set the namespace themselves,
 // a token is secret, and kubectl has no stack file.
-var unshown = []string{clientcmd.FlagNamespace, clientcmd.FlagBearerToken, stackFileFlag}
+var unshown = []string{clientcmd.FlagNamespace, clientcmd.FlagBearerToken, cmdline.StackFileFlag}
 
 // given returns the flags that choose the cluster and the user, as they were given, quoted for a
 // shell. Each has a leading space.

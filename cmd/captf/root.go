@@ -72,7 +72,7 @@ Exit codes: 0 done, 1 failed, refused, missing or not as it should be, 2 usage; 
 	root.SetFlagErrorFunc(a.flagError)
 	root.Flags().BoolVar(&wantsVersion, "version", false, "print the version of this program")
 	a.flags.addTo(root.PersistentFlags())
-	root.PersistentFlags().StringVar(&a.stackFile, stackFileFlag, "", "the `file` with the flags of each stack, or "+noStackFile+" (default: the nearest "+stackfile.Name+")")
+	root.PersistentFlags().StringVar(&a.stackFile, cmdline.StackFileFlag, "", "the `file` with the flags of each stack, or "+cmdline.NoStackFile+" (default: the nearest "+stackfile.Name+")")
 	a.completeNamespace(root)
 	a.completeContext(root)
 	addUnder(root, "Plan and apply", a.newLaunchCommand(), a.newPlanCommand(), a.newApproveCommand())

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -14,11 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-const (
-	stackFileFlag = "stack-file"
-	noStackFile   = "none"
-	withoutFile   = "--" + stackFileFlag + "=" + noStackFile
-)
+const withoutFile = "--" + cmdline.StackFileFlag + "=" + cmdline.NoStackFile
 
 // onlyReading has the commands that change nothing, so that their flags may contradict the stack file.
 var onlyReading = []string{
@@ -28,7 +25,7 @@ var onlyReading = []string{
 
 // readStackFile returns the file that the value of --stack-file chooses, or nil if there is none.
 func (a *app) readStackFile(named string) (*stackfile.File, error) {
-	if named == noStackFile {
+	if named == cmdline.NoStackFile {
 		return nil, nil
 	}
 	path := named
@@ -85,31 +82,44 @@ func (a *app) withStackFile(c *cobra.Command, args []string) ([]string, error) {
 		command.Op, _ = naming.ParseOp(operation) // attach and cancel are none
 	}
 	stack, err := namedIn(file, parsed)
-	switch {
-	case err != nil:
-		return nil, err
-	case stack == nil && command.PlansOrApplies():
-		return nil, cmdline.Usagef("%w: add it there, or give %s", file.Lacks(parsed.Flags().Arg(0)), withoutFile)
-	case stack == nil && strings.Contains(parsed.Use, "SOURCE"): // it names a file or an address
-		return args, nil
-	case stack == nil:
-		a.note(file.Lacks(parsed.Flags().Arg(0)).Error() + ", so that file is not used")
-		return args, nil
+	if err != nil || stack == nil && strings.Contains(parsed.Use, "SOURCE") { // it names a file or an address
+		return args, err
 	}
-	if err := stack.Contradiction(command); err != nil && !slices.Contains(onlyReading, path) {
-		return nil, cmdline.Usagef("%w: leave that flag out, or give %s", err, withoutFile)
+	note, changes := "using "+file.Path, !slices.Contains(onlyReading, path)
+	if stack == nil {
+		stack, note = &file.Unlisted, file.Lacks(parsed.Flags().Arg(0)).Error()+", so only its default context and namespace count"
+		err = checkUnlisted(file, command, changes)
+	} else if contradiction := stack.Contradiction(command); contradiction != nil && changes {
+		err = fmt.Errorf("%w: for another stack of that name give %s, and only for the file's own leave the flag out", contradiction, withoutFile)
 	}
-	supplied, err := stack.Flags(command)
-	if err != nil {
+	supplied, unresolved := stack.Flags(command)
+	if err := cmp.Or(err, unresolved); err != nil {
 		return nil, cmdline.Usage(err)
 	}
+	if trial.stackFile == "" && stack.Name != "" {
+		supplied = append(supplied, "--"+cmdline.StackFileFlag+"="+file.Path) // for the launch's record of its command
+	}
 	for _, arg := range supplied {
-		name, _, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
-		cmdline.MarkSupplied(c.Flag(name), file.Path)
+		name, value, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
+		cmdline.MarkSupplied(c.Flag(name), value)
 	}
 	a.file, a.typed = file, trial.programs().captf
-	a.note("using " + file.Path + " for " + stack.Name)
+	a.note(note)
 	return slices.Concat(supplied, args), nil
+}
+
+// checkUnlisted refuses a command for a stack that the file lacks, if it could begin that stack, or could change one of
+// the same name in a namespace that nobody has chosen.
+func checkUnlisted(file *stackfile.File, c stackfile.Command, changes bool) error {
+	lacks := file.Lacks(c.Given.Arg(0))
+	hasOwnNamespace := func(s stackfile.Stack) bool { return s.Value("namespace") != file.Unlisted.Value("namespace") }
+	switch {
+	case c.PlansOrApplies():
+		return fmt.Errorf("%w: add it there, or give %s", lacks, withoutFile)
+	case changes && !c.Given.Changed("namespace") && slices.ContainsFunc(file.Stacks, hasOwnNamespace):
+		return fmt.Errorf("%w, and its stacks have namespaces of their own: say with -n where this one is", lacks)
+	}
+	return nil
 }
 
 // namedIn returns the stack of the file that a parsed command names, or nil.

@@ -59,7 +59,8 @@ func supply(line string) (added, notes string) {
 	if err != nil {
 		return "error: " + err.Error(), out.String()
 	}
-	return strings.Join(args[:len(args)-len(typed)], " "), out.String()
+	isOwnName := func(arg string) bool { return strings.HasPrefix(arg, "--stack-file=") }
+	return strings.Join(slices.DeleteFunc(args[:len(args)-len(typed)], isOwnName), " "), out.String()
 }
 
 func TestEachCommandTakesItsKeysFromTheStackFile(t *testing.T) {
@@ -80,7 +81,7 @@ func TestEachCommandTakesItsKeysFromTheStackFile(t *testing.T) {
 		"launch plan prod --destroy":        recorded + " --deadline=3h",
 		"launch destroy prod":               recorded + " --require-approval=true --deadline=3h",
 		"launch drift prod":                 recorded + " --deadline=3h",
-		"launch recover prod":               recorded + " --deadline=3h",
+		"launch recover prod":               place + " --deadline=3h",
 		"launch exec prod -- state list":    recorded + " --deadline=3h",
 		"launch exec stage -f infra -- a":   "--image=example.com/tofu:1 --var=team=a --namespace=infra-stage --var-file=envs/stage.tfvars",
 		"launch apply no":                   "--image=example.com/tofu:1 --root=/src",
@@ -98,7 +99,8 @@ func TestEachCommandTakesItsKeysFromTheStackFile(t *testing.T) {
 		"state diff old.tfstate prod":       place,
 		"state forget prod -n infra-prod":   "--context=prod",
 		"status old":                        "",
-		"launch destroy old":                "",
+		"launch destroy old -n infra":       "",
+		"launch destroy old":                `error: captf.yaml has no stack "old", and its stacks have namespaces of their own`,
 		"launch plan old --destroy":         "",
 		"status workspace/prod":             "",
 		"state ls":                          "",
@@ -119,8 +121,17 @@ func TestEachCommandTakesItsKeysFromTheStackFile(t *testing.T) {
 		if got != want && !(strings.HasPrefix(want, "error") && strings.HasPrefix(got, want)) {
 			t.Errorf("%s:\n got %s\nwant %s", line, got, want)
 		}
-		if strings.HasPrefix(got, "--") != strings.HasPrefix(notes, "using captf.yaml for ") || strings.Count(notes, "\n") > 1 {
+		if strings.HasPrefix(got, "--") != (notes == "using captf.yaml\n") || strings.Count(notes, "\n") > 1 {
 			t.Errorf("%s says %q", line, notes)
+		}
+	}
+}
+
+func TestStackThatWasRemovedFromTheFileIsInItsDefaultPlace(t *testing.T) {
+	inRepository(t, "defaults: {context: prod, namespace: infra, deadline: 3h}\nstacks: {prod}")
+	for line, want := range map[string]string{"launch destroy old": "--context=prod --namespace=infra", "launch destroy old -n other": "--context=prod"} {
+		if got, notes := supply(line); got != want || !strings.Contains(notes, `captf.yaml has no stack "old"`) {
+			t.Errorf("%s: %s\n%s", line, got, notes)
 		}
 	}
 }
@@ -242,23 +253,17 @@ func TestPrintedCommandIsShortForAStackOfTheFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const asFile = "file=infra image=example.com/tofu:1 deadline=3h0m0s env-from-secret=aws-prod policy=/policy var=team var-file=envs/prod.tfvars"
-	for flags, want := range map[string]string{
-		asFile:                         "captf launch apply prod",
-		asFile + " var=team memory=1G": "captf launch apply prod --var team --memory 1G",
-		"recorded=true deadline=1h":    "captf launch apply prod --recorded true --deadline 1h",
-		"file=old":                     "captf --context=prod --stack-file=none launch apply prod -n infra-prod -f old",
-		strings.Replace(asFile, "prod.tfvars", "stage.tfvars", 1): "captf --context=prod --stack-file=none launch apply prod -n infra-prod -f infra --image ",
+	flags := []relaunch.Flag{{Name: "file", Value: "infra", Supplied: true}, {Name: "memory", Value: "1G"}}
+	for want, c := range map[string]relaunch.Command{
+		"captf launch apply prod --memory 1G":                                         {Flags: flags, StackFile: "captf.yaml"},
+		"captf launch apply prod --stack-file ops/captf.yaml --memory 1G":             {Flags: flags, StackFile: "ops/captf.yaml"},
+		"captf --context=prod launch apply prod -n infra-prod --stack-file none -f a": {Flags: []relaunch.Flag{{Name: "file", Value: "a"}}},
 	} {
-		c := relaunch.Command{Op: naming.Apply}
-		for flag := range strings.FieldsSeq(flags) {
-			name, value, _ := strings.Cut(flag, "=")
-			c.Flags = append(c.Flags, relaunch.Flag{Name: name, Value: value})
-		}
+		c.Op = naming.Apply
 		cl := &cluster{captf: "captf --context=prod", short: "captf", typed: "prod", file: file}
-		got := cl.line(&inventory.Stack{Entry: &inventory.Entry{Object: naming.Object{Kind: naming.Cluster, Namespace: "infra-prod", Name: "prod"}}}, c)
-		if got != want && !(strings.HasSuffix(want, " ") && strings.HasPrefix(got, want)) {
-			t.Errorf("%s:\n got %s\nwant %s", flags, got, want)
+		stack := &inventory.Stack{Entry: &inventory.Entry{Object: naming.Object{Kind: naming.Cluster, Namespace: "infra-prod", Name: "prod"}}}
+		if got := cl.line(stack, *relaunch.Decode(c.Encode(), launchFlags)); got != want {
+			t.Errorf(" got %s\nwant %s", got, want)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -83,6 +84,9 @@ func (a *app) addStatusIn(ctx context.Context, at place, names []string, byName 
 	cl, err := there.connect()
 	if err != nil {
 		return err
+	}
+	if a.flags.overrides.CurrentContext == "" && at.context != "" {
+		cl.captf += " --context=" + shell.Quote(at.context)
 	}
 	stacks, err := cl.inventory().Stacks(ctx)
 	if err != nil {

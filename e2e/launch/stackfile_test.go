@@ -16,7 +16,7 @@ func TestStackFileGivesTheWholeCommand(t *testing.T) {
 	s := newSite(t, tools.EitherRuntime(t)[0], "")
 	strict, lax := s.program("#!/bin/sh\nexit 0"), s.program("#!/bin/sh\n:")
 	stackFile := func(policy string) string {
-		const text = "defaults: {image: stock, file: infra, namespace: %s, policy: %s}\nstacks:\n  stage:\n  prod: {var-file: prod.tfvars, deadline: 3h}"
+		const text = "defaults: {image: stock, file: infra, namespace: %s, policy: %s}\nstacks:\n  stage:\n  prod: {var: size=1, var-file: prod.tfvars, deadline: 3h}"
 		return fmt.Sprintf(text, s.object.Namespace, policy)
 	}
 	repos := repositories{gittest.New(t)}
@@ -24,7 +24,7 @@ func TestStackFileGivesTheWholeCommand(t *testing.T) {
 	top, p := repos.top("r"), s.newPerson()
 	in := func(command string) string { return "cd " + top + "/infra && " + command }
 
-	p.wantSaid(in("captf launch plan prod"), 0, "using ../captf.yaml for prod", "3 to create")
+	p.wantSaid(in("captf launch plan prod"), 0, "using ../captf.yaml", "3 to create")
 	_, approve, _ := strings.Cut(p.wantSaid(in("captf plan show prod"), 0), "\n  captf launch apply prod --approve ")
 	p.wantSaid(in("captf launch apply prod --approve "+strings.Fields(approve + " none")[0]), 0, "3 added")
 	p.wantSaid(in("captf status prod"), 0, ":\n  captf launch apply prod\n")

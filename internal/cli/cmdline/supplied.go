@@ -1,22 +1,22 @@
 package cmdline
 
-import (
-	"strings"
+import "github.com/spf13/pflag"
 
-	"github.com/spf13/pflag"
+// StackFileFlag names the file that gives each stack its flags, or has the value NoStackFile.
+const (
+	StackFileFlag = "stack-file"
+	NoStackFile   = "none"
 )
 
-const suppliedBy = "captf.io/supplied-by"
+const suppliedValues = "captf.io/supplied"
 
-// MarkSupplied notes that a flag has got its value from a file, and not from the person.
-func MarkSupplied(flag *pflag.Flag, file string) {
+// MarkSupplied notes that the stack file has given a flag a value. Such values come before those that a person has typed.
+func MarkSupplied(flag *pflag.Flag, value string) {
 	if flag.Annotations == nil {
 		flag.Annotations = map[string][]string{}
 	}
-	flag.Annotations[suppliedBy] = []string{file}
+	flag.Annotations[suppliedValues] = append(flag.Annotations[suppliedValues], value)
 }
 
-// SuppliedBy returns the file that was given to [MarkSupplied], or "".
-func SuppliedBy(flag *pflag.Flag) string {
-	return strings.Join(flag.Annotations[suppliedBy], "")
-}
+// Supplied returns how many of a flag's values have come from the stack file.
+func Supplied(flag *pflag.Flag) int { return len(flag.Annotations[suppliedValues]) }

@@ -33,7 +33,7 @@ func (w Words) command(name string, more ...string) string {
 // launch returns a part with the sentence text, followed by the launch command c.
 func (w Words) launch(text string, c relaunch.Command) Part {
 	p := say(text, c.Line(w.Captf, w.Stack))
-	p.needsValues = slices.ContainsFunc(c.Flags, func(f relaunch.Flag) bool { return f.Withheld })
+	p.needsValues = slices.ContainsFunc(c.Typed(), func(f relaunch.Flag) bool { return f.Withheld })
 	return p
 }
 

@@ -29,7 +29,7 @@ func Decode(annotation string, flagsOf FlagsOf) *Command {
 		return nil
 	}
 	own := flagsOf(stored.Op)
-	c := Command{Op: stored.Op}
+	c := Command{Op: stored.Op, StackFile: stored.StackFile}
 	if c.Op == naming.Exec {
 		c.Exec = stored.Exec
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -23,6 +24,9 @@ type Command struct {
 	Flags []Flag    `json:"flags,omitempty"`
 	// Exec has the words after --.
 	Exec []string `json:"exec,omitempty"`
+	// StackFile is the value for --stack-file, with a path from the top of the repository. It is empty if the launch
+	// has found no such file, or if the command is for the folder in which it was typed.
+	StackFile string `json:"stackFile,omitempty"`
 	// Incomplete is true if the launch may have had further flags.
 	// [Command.Line] then prints OTHER_FLAGS in their place.
 	Incomplete bool `json:"-"`
@@ -39,8 +43,29 @@ type Flag struct {
 	// OverridesShell is true for a --var whose variable also had a TF_VAR_ value, a different one, in the shell of the
 	// launch. The repeated command must then not take the value from there.
 	OverridesShell bool `json:"overridesShell,omitempty"`
+	// Supplied is true if the flag has come from the stack file. [Command.Line] leaves it to that file again.
+	Supplied bool `json:"supplied,omitempty"`
 	// NotForPlan is true if the operation plan has no such flag.
 	NotForPlan bool `json:"notForPlan,omitempty"`
+}
+
+// DefaultStackFile is the name of the stack file that needs no flag.
+const DefaultStackFile = "captf.yaml"
+
+// NamesFile reports whether the flag's value is a path on the machine of the launch.
+func (f Flag) NamesFile() bool {
+	if f.Name == "backend-config" {
+		return !strings.Contains(f.Value, "=")
+	}
+	return f.Value != "" && slices.Contains([]string{"file", "include", "var-file", "job-patch", "cli-config", "plan-json"}, f.Name)
+}
+
+// IsVariable reports whether a flag gives variables. Such flags add to each other, and the last one wins.
+func IsVariable(flag string) bool { return flag == "var" || flag == "var-file" }
+
+// Typed returns the flags that have not come from the stack file.
+func (c Command) Typed() []Flag {
+	return slices.DeleteFunc(slices.Clone(c.Flags), func(f Flag) bool { return f.Supplied })
 }
 
 // Value returns the value of a flag, or "" if the command lacks the flag.
@@ -83,10 +108,9 @@ func (c Command) IsRecorded() bool { return c.Value("recorded") == "true" }
 // RepeatedBy returns the command that gives the inputs which an apply with --recorded has had after c: those of c, and
 // what the later one has added.
 func (c Command) RepeatedBy(later Command) Command {
-	added := later.Without("recorded").Flags
+	added := later.Without("recorded").Typed()
 	c.Flags = slices.DeleteFunc(slices.Clone(c.Flags), func(f Flag) bool {
-		isVariable := f.Name == "var" || f.Name == "var-file" // these add to each other, and the last one wins
-		return slices.ContainsFunc(added, func(a Flag) bool { return a.Name == f.Name && (!isVariable || a.Value == f.Value) })
+		return slices.ContainsFunc(added, func(a Flag) bool { return a.Name == f.Name && (!IsVariable(f.Name) || a.Value == f.Value) })
 	})
 	c.Flags = append(c.Flags, added...)
 	c.Incomplete = c.Incomplete || later.Incomplete
@@ -174,7 +198,10 @@ func (c Command) After(o launch.Outcome) Command {
 // Line returns the command for a shell. captf and stack are quoted already, and may have flags of their own.
 func (c Command) Line(captf, stack string) string {
 	words := []string{captf, "launch", shell.Quote(string(c.Op)), stack}
-	for _, f := range c.Flags {
+	if c.StackFile != "" && c.StackFile != DefaultStackFile {
+		words = append(words, Flag{Name: cmdline.StackFileFlag, Value: c.StackFile}.text())
+	}
+	for _, f := range c.Typed() {
 		words = append(words, f.text())
 	}
 	if c.Incomplete {

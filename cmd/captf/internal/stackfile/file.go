@@ -1,7 +1,7 @@
 // Package stackfile reads captf.yaml, which gives each stack of a repository its flags. It makes no requests.
 //
 // The file only supplies flags: [Stack.Flags] chooses those for a command, which then parses them as if they had been
-// typed. It comes with a checkout, so it may hold nothing that decides for the person, or reaches into their machine.
+// typed. Any commit can change it, so it may hold nothing that decides for the person, or reaches into their machine.
 package stackfile
 
 import (
@@ -14,12 +14,13 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/files/subpath"
 	"github.com/captf/captf-runner/internal/files/textfile"
 )
 
 // Name is the name of the file.
-const Name = "captf.yaml"
+const Name = relaunch.DefaultStackFile
 
 const maxSize = 1 << 20
 
@@ -27,6 +28,8 @@ const maxSize = 1 << 20
 type File struct {
 	Path   string // relative to the current folder
 	Stacks []Stack
+	// Unlisted stands for any other stack, such as one that was removed from the file. It has only the default place.
+	Unlisted Stack
 
 	// These are absolute, and have no symbolic links.
 	cwd, dir string
@@ -67,18 +70,13 @@ func Find() string {
 // topOf returns the top of the repository around dir, or dir if there is none.
 func topOf(dir string) string {
 	for top := dir; ; top = filepath.Dir(top) {
-		if isTop(top) {
+		if _, err := os.Lstat(filepath.Join(top, ".git")); err == nil {
 			return top
 		}
 		if top == filepath.Dir(top) {
 			return dir
 		}
 	}
-}
-
-func isTop(dir string) bool {
-	_, err := os.Lstat(filepath.Join(dir, ".git"))
-	return err == nil
 }
 
 // physical returns the absolute path without symbolic links.

@@ -1,11 +1,7 @@
 package stackfile
 
 import (
-	"path"
 	"path/filepath"
-	"slices"
-	"strings"
-	"time"
 
 	"github.com/spf13/pflag"
 
@@ -45,7 +41,7 @@ func (c Command) namedSource() string {
 
 // takes reports whether the command takes a key from the file. named is [Command.namedSource].
 func (c Command) takes(key, named string) bool {
-	if c.Given.Lookup(key) == nil || c.Given.Changed(key) && !isVariable(key) {
+	if c.Given.Lookup(key) == nil || c.Given.Changed(key) && !relaunch.IsVariable(key) {
 		return false
 	}
 	repeatsLastApply := c.value("keep-root") != "false" && (!c.PlansOrApplies() || c.value("recorded") == "true")
@@ -54,10 +50,12 @@ func (c Command) takes(key, named string) bool {
 		return c.Op != "" && !repeatsLastApply && named == ""
 	case input:
 		return c.Op != "" && (!repeatsLastApply || named != "")
+	case access:
+		return c.Op != "" && (c.Op != naming.Recover || named != "")
 	case check:
 		return c.PlansOrApplies()
 	case setting:
-		return c.Op != "" || key == "cluster-name" // other commands have flags of the same names, such as debug's
+		return c.Op != "" || key == "cluster-name" // another command may have a flag of the same name and another meaning
 	}
 	return true
 }
@@ -107,65 +105,4 @@ func (f *File) isSame(key, ofFile, typed string) bool {
 	one, errOne := physical(filepath.Join(f.dir, ofFile))
 	other, errOther := physical(typed)
 	return errOne == nil && errOther == nil && one == other
-}
-
-// Shorten returns a recorded command without the flags that the stack supplies. The paths of that command start at the top
-// of the repository. It returns false if the file would give the command another root module or other variables.
-func (s *Stack) Shorten(long relaunch.Command, flags *pflag.FlagSet) (short relaunch.Command, ok bool) {
-	for _, name := range []string{"recorded", "destroy", "keep-root"} { // these decide what the file supplies
-		if value := long.Value(name); value != "" {
-			_ = flags.Set(name, value) // it was parsed when it was recorded
-		}
-	}
-	c, short := Command{Given: flags, Op: long.Op}, long
-	for _, e := range s.settings {
-		if !c.takes(e.key, "") {
-			continue
-		}
-		rest, isGiven := without(short.Flags, e.key, s.file.asRecorded(e))
-		switch {
-		case isGiven:
-			short.Flags = rest
-		case roles[e.key] == source, isVariable(e.key), roles[e.key] == input && long.Value(e.key) == "":
-			return long, false
-		}
-	}
-	return short, true
-}
-
-// asRecorded returns the values of an entry as a recorded command has them.
-func (f *File) asRecorded(e entry) []string {
-	values := slices.Clone(e.values)
-	for i, value := range values {
-		switch {
-		case e.key == "var":
-			values[i], _, _ = strings.Cut(value, "=")
-		case isPath(e.key, value) && isTop(f.top):
-			values[i] = path.Join(".", filepath.ToSlash(f.dir[len(f.top):]), value)
-		case isPath(e.key, value):
-			values[i] = path.Join(filepath.ToSlash(f.dir), value)
-		}
-	}
-	return values
-}
-
-// without removes the flags of this name, if they have exactly these values. Variables may go on with others.
-func without(flags []relaunch.Flag, name string, values []string) (rest []relaunch.Flag, ok bool) {
-	for _, f := range flags {
-		switch {
-		case f.Name != name, len(values) == 0 && isVariable(name):
-			rest = append(rest, f)
-		case len(values) > 0 && isSameValue(f.Value, values[0]):
-			values = values[1:]
-		default:
-			return flags, false
-		}
-	}
-	return rest, len(values) == 0
-}
-
-// isSameValue also knows that a duration such as 3h is recorded as 3h0m0s.
-func isSameValue(recorded, ofFile string) bool {
-	duration, err := time.ParseDuration(ofFile)
-	return recorded == ofFile || err == nil && recorded == duration.String()
 }

@@ -3,7 +3,8 @@ package stackfile
 import (
 	"maps"
 	"slices"
-	"strings"
+
+	"github.com/captf/captf-runner/internal/cli/relaunch"
 )
 
 // role says which commands take a key, among those that have its flag.
@@ -12,6 +13,9 @@ type role int
 const (
 	// A setting is for every such command.
 	setting role = iota + 1
+	// An access key decides what a Job runs with. A recovery takes it from the record: a pipeline starts one before any
+	// review, and it writes the state.
+	access
 	// A place says where the stack is.
 	place
 	// A source names the root module. A stack has only one.
@@ -33,9 +37,10 @@ var roles = map[string]role{
 
 	"policy": check,
 
-	"runner-image": setting, "image-pull-policy": setting, "image-pull-secret": setting, "runtime": setting,
-	"service-account": setting, "env-from-secret": setting, "cli-config": setting, "cluster-name": setting,
-	"memory": setting, "cpu": setting, "spot": setting, "job-patch": setting, "provider-cache": setting,
+	"runner-image": access, "image-pull-policy": access, "image-pull-secret": access, "runtime": access,
+	"service-account": access, "env-from-secret": access, "cli-config": access, "job-patch": access, "provider-cache": access,
+
+	"cluster-name": setting, "memory": setting, "cpu": setting, "spot": setting,
 	"lock-timeout": setting, "deadline": setting, "grace": setting, "wait-for-lock": setting, "retries": setting,
 	"require-approval": setting, "answer-timeout": setting, "guard-deletes": setting, "on-unknown": setting,
 	"parallelism": setting, "checkpoint": setting, "diff": setting, "receipts": setting,
@@ -43,16 +48,7 @@ var roles = map[string]role{
 
 func keys() []string { return slices.Sorted(maps.Keys(roles)) }
 
-// lifting has the values that would take a safeguard away. The file comes with a checkout, so only a person may give them.
+// lifting has the values that would take a safeguard away. Any commit can change the file, so only a person may give them.
 var lifting = map[string]string{"require-approval": "false", "policy": "none", "on-unknown": "continue"}
 
-// isPath reports whether a value names a file or a folder on this machine.
-func isPath(key, value string) bool {
-	if key == "backend-config" {
-		return !strings.Contains(value, "=")
-	}
-	return slices.Contains([]string{"file", "include", "var-file", "job-patch", "cli-config"}, key)
-}
-
-// isVariable reports whether the values of a flag add to each other, wherever they are given, and the last one wins.
-func isVariable(key string) bool { return key == "var" || key == "var-file" }
+func isPath(key, value string) bool { return relaunch.Flag{Name: key, Value: value}.NamesFile() }

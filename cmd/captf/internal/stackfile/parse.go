@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/captf/captf-runner/internal/cli/relaunch"
 )
 
 // LookUp returns the flag with this long name, of whichever command has it, or nil. The parser tries values on it.
@@ -51,6 +53,7 @@ func (p parser) parse(text []byte) error {
 	for i, s := range p.Stacks {
 		p.Stacks[i].settings = withDefaults(s.settings, defaults)
 	}
+	p.Unlisted = Stack{file: p.File, settings: slices.DeleteFunc(defaults, func(e entry) bool { return roles[e.key] != place })}
 	return err
 }
 
@@ -127,10 +130,10 @@ func (p parser) entry(key, value *yaml.Node) (entry, error) {
 	case flag == nil:
 		return e, p.errorAt(e.line, "unknown key %q%s: a key is the long name of a flag", e.key, didYouMean(e.key, keys()))
 	case roles[e.key] == 0:
-		return e, p.errorAt(e.line, "%s is not for this file, which comes with a checkout: give --%[1]s on the command line", e.key)
+		return e, p.errorAt(e.line, "%s is not for this file, which any commit can change: give --%[1]s on the command line", e.key)
 	}
 	values := []*yaml.Node{value}
-	if _, isList := flag.Value.(pflag.SliceValue); (isList || isVariable(e.key)) && value.Kind == yaml.SequenceNode {
+	if _, isList := flag.Value.(pflag.SliceValue); (isList || relaunch.IsVariable(e.key)) && value.Kind == yaml.SequenceNode {
 		values = value.Content
 	}
 	for _, v := range values {
@@ -157,7 +160,7 @@ func (p parser) checkValue(flag *pflag.Flag, value string) (string, error) {
 	}
 	switch {
 	case lifting[flag.Name] == value:
-		return "", fmt.Errorf("%s would lift a safeguard, which a file from a checkout may not: give --%s=%[1]s on the command line", value, flag.Name)
+		return "", fmt.Errorf("%s would lift a safeguard, and any commit can change this file: give --%s=%[1]s on the command line", value, flag.Name)
 	case isPath(flag.Name, value) && (filepath.IsAbs(value) || !p.mayName(filepath.Join(p.dir, value))):
 		return "", fmt.Errorf("%s leads out of the repository's files: want a path relative to this file", value)
 	}

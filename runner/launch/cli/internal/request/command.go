@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/naming"
@@ -51,9 +52,13 @@ func FlagsOf(op naming.Op) *pflag.FlagSet {
 func (o *Options) commandLine() relaunch.Command {
 	ofPlan := FlagsOf(naming.Plan)
 	c := relaunch.Command{Op: o.op, Exec: o.command}
+	supplied := 0 // how many of the variables are from the stack file
 	for _, f := range o.ownFlags {
-		// these two are added below, in the order in which they were given
-		if !f.Changed || f.Name == "var" || f.Name == "var-file" {
+		if relaunch.IsVariable(f.Name) { // these are added below, in the order in which they were given
+			supplied += cmdline.Supplied(f)
+			continue
+		}
+		if !f.Changed {
 			continue
 		}
 		values := []string{f.Value.String()}
@@ -61,23 +66,26 @@ func (o *Options) commandLine() relaunch.Command {
 			values = list.GetSlice()
 		}
 		for _, value := range values {
-			c.Flags = append(c.Flags, relaunch.Flag{Name: f.Name, Value: value, Switch: f.NoOptDefVal != "", NotForPlan: ofPlan.Lookup(f.Name) == nil})
+			c.Flags = append(c.Flags, relaunch.Flag{
+				Name: f.Name, Value: value, Switch: f.NoOptDefVal != "", NotForPlan: ofPlan.Lookup(f.Name) == nil, Supplied: cmdline.Supplied(f) > 0,
+			})
 		}
 	}
-	for _, v := range o.variables {
+	for i, v := range o.variables {
 		if v.isFile {
-			c.Flags = append(c.Flags, relaunch.Flag{Name: "var-file", Value: v.arg})
+			c.Flags = append(c.Flags, relaunch.Flag{Name: "var-file", Value: v.arg, Supplied: i < supplied})
 			continue
 		}
 		name, value, _ := strings.Cut(v.arg, "=")
 		flag := withheld(name)
+		flag.Supplied = i < supplied
 		ofShell, isSet := os.LookupEnv(passenv.VariablePrefix + name)
 		flag.OverridesShell = isSet && ofShell != value
 		c.Flags = append(c.Flags, flag)
 	}
 	for i, f := range c.Flags {
 		isPipe := strings.HasPrefix(f.Value, "/dev/") || strings.HasPrefix(f.Value, "/proc/")
-		if namesFile(f) && isPipe { // a pipe would be empty when the command is repeated
+		if f.NamesFile() && isPipe { // a pipe would be empty when the command is repeated
 			c.Flags[i].Value = "FILE"
 		}
 	}
@@ -88,25 +96,34 @@ func withheld(variable string) relaunch.Flag {
 	return relaunch.Flag{Name: "var", Value: variable, Withheld: true}
 }
 
-func namesFile(f relaunch.Flag) bool {
-	if f.Name == "backend-config" {
-		return !strings.Contains(f.Value, "=")
-	}
-	return f.Value != "" && slices.Contains([]string{"file", "include", "var-file", "job-patch", "cli-config", "plan-json"}, f.Name)
-}
-
 // recordedCommand returns the command line to store on the Job. Whoever reads it there has another shell and another
 // clone, so relative paths are rewritten to start at the top of the git repository.
 func (o *Options) recordedCommand() relaunch.Command {
 	c := o.commandLine().Without("note", "output")
 	cwd, _ := filepath.Abs(".") // if that fails, no relative path could be read either
 	here := locationOf(cwd)
+	fromTop := func(name string) string {
+		if filepath.IsAbs(name) {
+			return name
+		}
+		return path.Join(here, filepath.ToSlash(name))
+	}
 	for i, f := range c.Flags {
-		if namesFile(f) && !filepath.IsAbs(f.Value) {
-			c.Flags[i].Value = path.Join(here, filepath.ToSlash(f.Value))
+		if f.NamesFile() {
+			c.Flags[i].Value = fromTop(f.Value)
 		}
 	}
+	c.StackFile = o.stackFile()
+	if c.StackFile != "" && c.StackFile != cmdline.NoStackFile {
+		c.StackFile = fromTop(c.StackFile)
+	}
 	return c
+}
+
+// stackFile returns the value of the program's flag --stack-file, if it has that flag.
+func (o *Options) stackFile() string {
+	name, _ := o.flags.GetString(cmdline.StackFileFlag)
+	return name
 }
 
 // withShellVariables adds a --var, without its value, for each variable that the run has taken from a TF_VAR_ variable
