@@ -73,11 +73,21 @@ func (c configuration) isProven() bool { return slices.ContainsFunc(c, Object.pr
 // then configured from it, and follows it when it is replaced.
 func (c configuration) isHosted() bool {
 	return slices.ContainsFunc(c[0].Dependencies, func(at string) bool {
-		return isHost(at, c.provider()) && !slices.ContainsFunc(c, func(o Object) bool { return !slices.Contains(o.Dependencies, at) })
+		return c.mayRunOn(at) && !slices.ContainsFunc(c, func(o Object) bool { return !slices.Contains(o.Dependencies, at) })
 	})
 }
 
-var hostType = lazyregexp.New(`_(cluster|instance|server)$`)
+// mayRunOn is like [isHost], for a dependency that may serve the objects as well as their provider. Kubernetes objects
+// often depend on a database or a machine whose address they hold, so for them only a Kubernetes cluster counts.
+func (c configuration) mayRunOn(at string) bool {
+	isInCluster := c.provider() == "kubernetes" || c.provider() == "helm" || c.provider() == "kubectl"
+	return isHost(at, c.provider()) && (!isInCluster || clusterType().MatchString(address.Type(at)))
+}
+
+var (
+	hostType    = lazyregexp.New(`_(cluster|instance|server)$`)
+	clusterType = lazyregexp.New(`(^|_)(kubernetes|k8s|eks|lke|sks|rke|container|containerengine|kind|k3d|minikube|rancher2)_cluster$`)
+)
 
 // isHost reports whether a resource may be what a provider works in. The account of a cloud is in no such thing.
 func isHost(at, provider string) bool {

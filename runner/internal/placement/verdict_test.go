@@ -86,6 +86,7 @@ func TestJudge(t *testing.T) {
 		"all lost, and no log":            {Facts{a, nil, configMaps("a", allGone...), destroy}, "nothing shows", 3},
 		"an alias got the other's login":  {Facts{servers("a", "b"), b, configMaps("a", allGone...), destroy}, "nothing shows", 3},
 		"only some depend on the cluster": {Facts{a, b, dependingOn("aws_eks_cluster.a", 1, configMaps("a", missing, missing)), apply}, "is b", 2},
+		"all depend on a database":        {Facts{a, b, dependingOn("aws_rds_cluster.a", 3, configMaps("a", allGone...)), destroy}, "is b", 3},
 		"the cluster is only read":        {Facts{a, b, dependingOn("data.aws_eks_cluster.a", 1, configMaps("a", missing)), apply}, "is b", 1},
 		"an account is in no machine":     {Facts{home, inAWS("222", "us-east-1"), dependingOn("google_compute_instance.a", 1, queues(missing)), apply}, "is 222", 1},
 
