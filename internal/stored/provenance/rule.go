@@ -70,7 +70,7 @@ func Compare(f Facts) Doubt {
 		d = Doubt{Differs: cmp.Or(files.Differs, root.Differs), Unproven: cmp.Or(root.Unproven, files.Unproven)}
 	}
 	if f.Edit != "" && (f.Repeats || f.hasSameInputs()) {
-		d.Differs = f.Edit + " has edited the state since the last apply, whose root this run has: apply the folder that fits the edit, with -f"
+		d.Differs = f.Edit + " has edited the state, and this run has the root module from before that edit: apply the folder that fits the edit, with -f"
 	}
 	return d
 }

@@ -55,7 +55,7 @@ func (g recoveryGuard) CheckCreates(ctx context.Context, creates []placement.Cre
 	if doubt.Why == "" {
 		return nil
 	}
-	text := fmt.Sprintf("the recovery has stopped, because %s: correct the login, or, if all is as intended, import or dismiss its creates", doubt.Why)
+	text := fmt.Sprintf("the recovery has stopped, because %s: correct the login, or, if all is as intended, import or dismiss its creates with `%s`", doubt.Why, g.Recovery.Command())
 	return failure.New(result.ReasonWrongPlace, step.Recover, errors.New(withStake(text, doubt)))
 }
 
