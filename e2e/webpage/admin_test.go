@@ -43,7 +43,7 @@ func TestRestore(t *testing.T) {
 	restore := func(typed string) {
 		t.Helper()
 		const last = ".timeline li:last-child "
-		b.do(chromedp.Click(last+"summary", chromedp.ByQuery), chromedp.SendKeys(last+"input[name=id]", typed, chromedp.ByQuery))
+		b.do(chromedp.Click(chromedp.CSS(last+"summary")), chromedp.SendKeys(chromedp.CSS(last+"input[name=id]"), typed))
 		b.shot("restore")
 		b.follow(last + "button")
 	}

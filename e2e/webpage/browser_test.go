@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/log"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
@@ -29,7 +30,18 @@ type tab struct {
 	problems []string
 }
 
-func openTab(t *testing.T, s *server, first ...chromedp.Action) *tab {
+// step is something that the browser does, with no result.
+type step = chromedp.Action[chromedp.Void]
+
+// send is the step that sends a command of the browser's protocol.
+func send[P, R any](command cdp.Command[P, R], params P) step {
+	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+		_, err := cdp.Call(ctx, t, command, params)
+		return err
+	})
+}
+
+func openTab(t *testing.T, s *server, first ...step) *tab {
 	t.Helper()
 	path, err := exec.LookPath("chromium")
 	if err != nil {
@@ -39,13 +51,13 @@ func openTab(t *testing.T, s *server, first ...chromedp.Action) *tab {
 		chromedp.WSURLReadTimeout(time.Minute))
 	ctx, cancel := chromedp.NewExecAllocator(t.Context(), opts...)
 	t.Cleanup(cancel)
-	ctx, cancel = chromedp.NewContext(ctx)
+	b := &tab{t: t, server: s}
+	ctx, cancel = chromedp.NewContext(ctx, chromedp.WithListener(b.heard))
 	t.Cleanup(cancel)
-	ctx, cancel = context.WithTimeout(ctx, 2*time.Minute)
+	b.ctx, cancel = context.WithTimeout(ctx, 2*time.Minute)
 	t.Cleanup(cancel)
-	b := &tab{t: t, ctx: ctx, server: s}
-	chromedp.ListenTarget(ctx, b.heard)
-	b.do(append([]chromedp.Action{network.Enable(), log.Enable(), runtime.Enable()}, first...)...)
+	b.do(send(network.Enable, network.EnableParams{}), send(log.Enable, cdp.Empty{}), send(runtime.Enable, cdp.Empty{}))
+	b.do(first...)
 	t.Cleanup(b.verify)
 	return b
 }
@@ -62,7 +74,7 @@ func (b *tab) heard(ev any) {
 			b.problems = append(b.problems, ev.Entry.Text)
 		}
 	case *runtime.EventExceptionThrown:
-		b.problems = append(b.problems, ev.ExceptionDetails.Error())
+		b.problems = append(b.problems, (&chromedp.ExceptionError{ExceptionDetails: ev.ExceptionDetails}).Error())
 	}
 }
 
@@ -79,11 +91,19 @@ func (b *tab) verify() {
 	}
 }
 
-func (b *tab) do(actions ...chromedp.Action) {
+func (b *tab) do(steps ...step) {
 	b.t.Helper()
-	if err := chromedp.Run(b.ctx, actions...); err != nil {
+	b.get(chromedp.Steps(steps...))
+}
+
+// get returns the result of an action.
+func (b *tab) get[T any](action chromedp.Action[T]) T {
+	b.t.Helper()
+	result, err := chromedp.Run(b.ctx, action)
+	if err != nil {
 		b.t.Fatal(err)
 	}
+	return result
 }
 
 // open shows a page of the server.
@@ -95,16 +115,12 @@ func (b *tab) open(path string) {
 // text returns the text of an element as a person reads it.
 func (b *tab) text(selector string) string {
 	b.t.Helper()
-	var text string
-	b.do(chromedp.Text(selector, &text, chromedp.ByQuery))
-	return strings.Join(strings.Fields(text), " ")
+	return strings.Join(strings.Fields(b.get(chromedp.Text(chromedp.CSS(selector)))), " ")
 }
 
 func (b *tab) html() string {
 	b.t.Helper()
-	var html string
-	b.do(chromedp.OuterHTML("html", &html, chromedp.ByQuery))
-	return html
+	return b.get(chromedp.OuterHTML(chromedp.CSS("html")))
 }
 
 // want checks that an element contains each of the texts.
@@ -124,7 +140,7 @@ func (b *tab) waitFor(selector, text string) {
 	var got string
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		// In one request: between two, the page may replace the element.
-		b.do(chromedp.Evaluate(`document.querySelector("`+selector+`")?.innerText ?? ""`, &got))
+		got = b.get(chromedp.Evaluate[string](`document.querySelector("` + selector + `")?.innerText ?? ""`))
 		if got = strings.Join(strings.Fields(got), " "); strings.Contains(got, text) {
 			return
 		}
@@ -135,15 +151,15 @@ func (b *tab) waitFor(selector, text string) {
 // submit opens the summary above a form, types an ID into the form, and sends it.
 func (b *tab) submit(form, id string) {
 	b.t.Helper()
-	b.do(chromedp.Click(`details:has(form[action$="`+form+`"]) summary`, chromedp.ByQuery),
-		chromedp.SendKeys(`form[action$="`+form+`"] input[name=id]`, id, chromedp.ByQuery))
+	b.do(chromedp.Click(chromedp.CSS(`details:has(form[action$="`+form+`"]) summary`)),
+		chromedp.SendKeys(chromedp.CSS(`form[action$="`+form+`"] input[name=id]`), id))
 	b.follow(`form[action$="` + form + `"] button`)
 }
 
 // follow clicks on something that leads to another page, and returns the status of that page.
 func (b *tab) follow(selector string) int64 {
 	b.t.Helper()
-	resp, err := chromedp.RunResponse(b.ctx, chromedp.Click(selector, chromedp.ByQuery))
+	resp, err := chromedp.RunResponse(b.ctx, chromedp.Click(chromedp.CSS(selector)))
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -159,8 +175,7 @@ func (b *tab) shot(name string) {
 	if dir == "" {
 		return
 	}
-	var png []byte
-	b.do(chromedp.FullScreenshot(&png, 100))
+	png := b.get(chromedp.FullScreenshot(100))
 	if err := os.WriteFile(filepath.Join(dir, name+".png"), png, 0o600); err != nil {
 		b.t.Error(err)
 	}

@@ -33,7 +33,7 @@ func TestPages(t *testing.T) {
 	}
 	b.shot("state")
 
-	b.do(chromedp.Click(`.timeline li:last-child input[name=a]`, chromedp.ByQuery)) // from version 1
+	b.do(chromedp.Click(chromedp.CSS(`.timeline li:last-child input[name=a]`))) // from version 1
 	b.follow(`button[form=compare]`)
 	b.want("h1", "Version 1 to 3")
 	b.want("main", "cloud_server.web", "size", `"small"`, `"large"`, "endpoint", "https://v3.example.org", "Sensitive values are not shown")
@@ -68,7 +68,7 @@ func TestPageIsLive(t *testing.T) {
 func TestPageWithoutJavaScript(t *testing.T) {
 	s := startServer(t)
 	s.fill()
-	b := openTab(t, s, emulation.SetScriptExecutionDisabled(true))
+	b := openTab(t, s, send(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}))
 	b.open("/web/states/prod")
 	b.want("main", "Version 3", "by anna@laptop", "version 3, serial 3")
 	b.follow(`button[form=compare]`)
@@ -84,12 +84,10 @@ func TestPageFits(t *testing.T) {
 	s.send("LOCK", "/states/words", fmt.Sprintf(`{"ID":%q,"Who":%[1]q,"Operation":%[1]q,"Info":%[1]q}`, word))
 	b := openTab(t, s, chromedp.EmulateViewport(390, 844, chromedp.EmulateMobile))
 	for _, scheme := range []string{"light", "dark"} {
-		b.do(emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}))
+		b.do(send(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}}))
 		for name, path := range map[string]string{"states": "/", "state": "/web/states/prod", "words": "/web/states/words", "diff": "/web/states/prod/diff?a=1&b=3"} {
 			b.open(path)
-			var wide bool
-			b.do(chromedp.Evaluate(`[document.documentElement, ...document.querySelectorAll(".card")].some(e => e.scrollWidth > e.clientWidth)`, &wide))
-			if wide {
+			if b.get(chromedp.Evaluate[bool](`[document.documentElement, ...document.querySelectorAll(".card")].some(e => e.scrollWidth > e.clientWidth)`)) {
 				t.Errorf("%s, or a card on it, is wider than a phone", path)
 			}
 			b.shot("phone-" + name + "-" + scheme)
