@@ -46,6 +46,7 @@ func TestPrivateFileIsLeftOutOnlyOnEvidence(t *testing.T) {
 		"those beside a program":    {config: program, script: stage, settings: "stage.tfvars", kept: "stage.tfvars"},
 
 		"a program may read it":           {config: program, script: stage, refusal: "stage.tfvars"},
+		"a local command may":             {config: `data "local_command" "a" { command = "./a" }`, script: stage, refusal: "stage.tfvars"},
 		"a downloaded module may":         {config: remote, script: stage, refusal: "stage.tfvars"},
 		"a program beside the archive":    {config: skips + program, script: api, refusal: "../api/.env"},
 		"a provider gets its folder":      {config: skips + `resource "image" "a" { context = "../api" }`, script: api, refusal: "../api/.env"},

@@ -36,7 +36,7 @@ func (s *scope) addCommands() {
 	for _, block := range s.module.blocks {
 		address := strings.Join(block.Labels, ".")
 		switch {
-		case block.Type == "data" && block.Labels[0] == "external":
+		case block.Type == "data" && block.Labels[0] == "external" && !s.isTurnedOff(block):
 			s.addCommand(Command{Address: module + "data." + address, IsData: true}, block, block, "program")
 		case block.Type == "resource":
 			content, _, _ := block.Body.PartialContent(provisioners)
@@ -48,6 +48,13 @@ func (s *scope) addCommands() {
 			}
 		}
 	}
+}
+
+// isTurnedOff reports whether a block is known to have a count of 0. That says nothing about a resource's provisioners,
+// which may still run to destroy its last instances.
+func (s *scope) isTurnedOff(block *hcl.Block) bool {
+	count := hclfile.Argument(block.Body, "count")
+	return count != nil && s.eval(count).RawEquals(cty.Zero)
 }
 
 // addCommand records the command in an argument of a block, for each instance of the block's resource.

@@ -36,7 +36,7 @@ var schema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 var (
 	seesName      = lazyregexp.New(`\bpath\.cwd\b|\babspath\(`)
 	seesWorkspace = lazyregexp.New(`\b(terraform|tofu)\.workspace\b`)
-	runsProgram   = lazyregexp.New(`\blocal-exec\b|\bdata\s+"?external\b|"external"\s*:\s*[{\[]|"shell_script"|\bpostrender\b`)
+	runsProgram   = lazyregexp.New(`\blocal-exec\b|\bdata\s+"?external\b|"external"\s*:\s*[{\[]|"shell_script"|\blocal_command\b|\bpostrender\b`)
 	onlySleeps    = lazyregexp.New(`"local-exec"\s*\{\s*command\s*=\s*"sleep \w+"\s*\}`) // a common way to wait, which reads no file
 	readsFile     = lazyregexp.New(`file\w*\(`)
 	silentRead    = lazyregexp.New(`\b(fileset|fileexists)\(|"archive_file"|\b(try|can)\(.*file\w*\(`)

@@ -18,3 +18,17 @@ func TestWhichRootsListTheirOwnFolder(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyARealListingKeepsTheDataDirectoryOut(t *testing.T) {
+	const provisioner = "resource \"terraform_data\" \"a\" {\n  provisioner \"local-exec\" { command = \"true\" }\n}\n"
+	for text, isRelative := range map[string]bool{
+		`# source_dir = path.module`:                           true,
+		`data "archive_file" "a" { source_dir = path.module }`: false,
+	} {
+		env, remove := afterInit(t, t.TempDir(), provisioner+text+"\n", "").RelativeDataDir()
+		remove()
+		if (len(env) > 0) != isRelative {
+			t.Errorf("%s: the command gets %q", text, env)
+		}
+	}
+}

@@ -32,6 +32,8 @@ func TestTextAsksGit(t *testing.T) {
 		"another script":          {runs, `. "$(dirname "$0")/lib.sh"`, true},
 		"another default":         {runs, `echo ${ENV:-dev}-$(git log)`, true},
 		"another line's fallback": {runs, "mkdir out || true\r\necho $(git log -1)\r\ntrue || true", true},
+		"one for another program": {runs, `jq -n --arg c "$(git rev-parse HEAD)" '{c: $c}' || exit 1`, true},
+		"one in a comment":        {runs, "tag=$(git describe) # || true", true},
 		"a later fallback":        {runs, "echo $(git log -1) $(date || true)", true},
 		"an argument of ssh":      {runs, `ssh host "deploy $(git rev-parse HEAD)"`, true},
 
@@ -54,6 +56,16 @@ func TestTextAsksGit(t *testing.T) {
 		}
 		if text := textOf(found.Commands[0], dir); asksGit(text) != row.asks {
 			t.Errorf("%s: want %t for\n%s", name, row.asks, text)
+		}
+	}
+}
+
+func TestDataSourceThatIsTurnedOffRunsNoCommand(t *testing.T) {
+	for count, want := range map[string]int{`var.commit == "" ? 1 : 0`: 0, `var.commit == "" ? 0 : 1`: 1, `data.a.b.count`: 1} {
+		config := "variable \"commit\" { default = \"abc\" }\ndata \"external\" \"a\" {\n  count = " + count + "\n  program = [\"./ask\"]\n}\n"
+		found, err := usage.Of(usage.Source{Dir: filetest.Tree(t, map[string]string{"main.tf": config})})
+		if err != nil || len(found.Commands) != want {
+			t.Errorf("count = %s: %+v, %v", count, found, err)
 		}
 	}
 }

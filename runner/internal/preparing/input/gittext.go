@@ -28,6 +28,7 @@ var (
 	// around the root: one that the program has made, one at an absolute path, or one on another machine.
 	otherRepository = lazyregexp.New(gitOptions + `(clone|init)\b|(\bcd|\s-C)\s+["']?[/~]|GIT_DIR=|--git-dir|\bssh\s.*(<<|'[^'\n]*$|\\\$\([^\n]*$)`)
 	commentLine     = lazyregexp.New(`(?m)^\s*#.*`)
+	inAssignment    = lazyregexp.New(`(^|[;&{]|\b(then|else|do)\s)\s*\w+=\S*\$\([^;&]*(&&[^;&]*)?$`)
 	wordGit         = lazyregexp.New(`\bgit\b`)
 	pathWord        = lazyregexp.New(`[\w./-]+`)
 	scriptName      = lazyregexp.New(`\.(sh|bash|py|rb|pl|[cm]?js|ts)$|(^|/)Makefile$`)
@@ -80,28 +81,32 @@ func scriptAt(path string) string {
 func asksGit(text string) bool {
 	return slices.ContainsFunc(gitQuestion().FindAllStringSubmatchIndex(text, -1), func(at []int) bool {
 		isDefault := at[2] >= 0 // whether the variable is set shows only when the program runs
-		return !isDefault && !hasFallback(text[at[1]:]) && !otherRepository().MatchString(text[:at[5]])
+		return !isDefault && !hasFallback(text, at[1]) && !otherRepository().MatchString(text[:at[5]])
 	})
 }
 
 // mayFail reports whether a text has this command of git, in any language, and a fallback for each use of it.
 func mayFail(text, command string) bool {
 	uses := useOf(command).FindAllStringIndex(text, -1)
-	return len(uses) > 0 && !slices.ContainsFunc(uses, func(at []int) bool { return !hasFallback(text[at[1]:]) })
+	return len(uses) > 0 && !slices.ContainsFunc(uses, func(at []int) bool { return !hasFallback(text, at[1]) })
 }
 
 func useOf(command string) *regexp.Regexp {
 	return regexp.MustCompile(`\bgit\b[^\n|;&]*?[\s"']` + regexp.QuoteMeta(command) + `\b`)
 }
 
-// hasFallback reports whether the rest of a shell's command has a || that catches its failure. One in a later
-// substitution does not.
-func hasFallback(rest string) bool {
-	depth := 0
+// hasFallback reports whether a shell's command, which goes on at this index of a text, has a || that catches its
+// failure. One in a later substitution or in a comment does not. Only a plain assignment passes on the failure of a
+// substitution to a || outside it.
+func hasFallback(text string, at int) bool {
+	depth, rest := 0, text[at:]
+	line := text[strings.LastIndexByte(text[:at], '\n')+1 : at]
 	for i := 0; i < len(rest) && rest[i] != '\n' && (rest[i] != ';' || depth > 0); i++ {
 		switch {
 		case rest[i] == '(':
 			depth++
+		case strings.HasPrefix(rest[i:], " #"), rest[i] == ')' && depth == 0 && !inAssignment().MatchString(line):
+			return false
 		case rest[i] == ')':
 			depth = max(0, depth-1)
 		case depth == 0 && strings.HasPrefix(rest[i:], "||"):
