@@ -20,7 +20,7 @@ func TestDescribeNamesNoLogin(t *testing.T) {
 		{"pg", values{"conn_str": "postgres://me:login@db", "schema_name": "s"}, ", schema_name s"},
 		{"http", values{"address": "https://me:login@git.example.com/login/state/app?token=login", "key": "login"}, ", git.example.com/…/app"},
 		{"http", values{"address": "https://git.example.com/with/a-slash"}, ", git.example.com/…/(sensitive)"},
-		{"http", values{"address": "https://me:login%@git.example.com"}, ""},
+		{"http", values{"address": "https://me:login@git.example.com/%"}, ""},
 		{"kubernetes", values{"key": "login"}, ""},
 	} {
 		r := newRun(t)
