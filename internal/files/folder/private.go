@@ -55,7 +55,7 @@ func (t *tree) checkPrivate(settings []fs.FileInfo) error {
 	first := cmp.Or(privateLink[private[0]], private[0]) // a link brings its target along, whatever the rules say of that
 	dir := t.ignoredFrom(first)
 	return fmt.Errorf("git does not track %s, and the upload is stored in the cluster: leave out each that no script or module reads, as with the line /%s in %s; "+
-		"only if the run needs one, confirm it with --include FILE", t.firstNames(private), within(dir, first), shell.Quote(filepath.Join(dir, ignoreFile)))
+		"only if the run needs one, confirm it, as with --include %s", t.firstNames(private), within(dir, first), shell.Quote(filepath.Join(dir, ignoreFile)), shell.Quote(first))
 }
 
 // ignoredFrom returns a folder whose .terraformignore has a say about a file. It avoids the file's own folder, which the

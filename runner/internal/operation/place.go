@@ -149,7 +149,7 @@ func (o *Operation) toAcceptPlace() string {
 	if o.OffersNextPlan { // CAPTF offers no approval for a destroy, or for the apply of a machine
 		return fmt.Sprintf("delete the record of the old place, which is %s", o.Resumption.Record)
 	}
-	return "approve a plan of the apply or the destroy (in a Workspace, with review: All or deletionPolicy: Review)"
+	return "approve a plan of the apply or the destroy (with --approve or --expect-plan; in a Workspace, with review: All or deletionPolicy: Review)"
 }
 
 func withStake(text string, doubt placement.Doubt) string {
