@@ -129,6 +129,22 @@ output "answer" { value = var.commit }`
 	}
 }
 
+func TestLocalRunInASubfolderRefusesOnlyARelativePath(t *testing.T) {
+	t.Parallel()
+	f, repos := harness.New(t, tools.AnyRuntime(t), harness.Backends["local"]), gittest.New(t)
+	f.Mirror = tools.Providers(t)
+	repos.Commit("repo", map[string]string{"infra/main.tf": asking(""), "app/main.py": ""})
+	repos.Git("repo", "reset", "--hard")
+	dir := filepath.Join(repos.Git("repo", "rev-parse", "--show-toplevel"), "infra")
+	work := dir + "/.captf/work" // inside the repository, as by default
+
+	filetest.Put(t, dir+"/ask.sh", answering("$(git log -1 --format=%H -- ../app)"))
+	harness.CheckText(t, f.Must(t, result.ExitUsage, "apply", "--module", dir, "--workdir", work).Result.Error.Tail, []string{"main.tf:3 asks git about a relative path"})
+
+	filetest.Put(t, dir+"/ask.sh", answering(`$(git -C "$(git rev-parse --show-toplevel)" log -1 --format=%H -- app)`))
+	harness.CheckText(t, f.Must(t, 0, "apply", "--module", dir, "--workdir", work).Stdout, []string{repos.Git("repo", "rev-parse", "HEAD")})
+}
+
 func TestRootFromGitGetsTheAnswersOfAClone(t *testing.T) {
 	t.Parallel()
 	f, repos := harness.New(t, tools.AnyRuntime(t), harness.NewStatesrv), gittest.New(t)

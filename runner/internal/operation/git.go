@@ -56,7 +56,7 @@ func (g gitWatcher) Run(ctx context.Context, c step.Command) (step.Outcome, erro
 		runsLater := slices.ContainsFunc(shown.ResourceChanges, func(rc *tfjson.ResourceChange) bool { return starts(rc, suspect) })
 		ranUnseen := suspect.IsData && g.watch.IsBlind && shown.PriorState != nil && shown.PriorState.Values != nil && has(shown.PriorState.Values.RootModule, suspect.Address)
 		if runsLater || ranUnseen {
-			return out, input.NoAnswer(suspect.Where, "describe")
+			return out, g.watch.Refusal(suspect)
 		}
 	}
 	return out, nil

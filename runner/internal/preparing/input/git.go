@@ -42,13 +42,15 @@ type GitWatch struct {
 
 	root    *Root
 	sources []usage.Command // the data sources that run outside the repository
+	// isDisplaced is true if the run's copy is in the right repository, but at another path than the root itself.
+	isDisplaced bool
 }
 
 // WatchGit returns nil if no program runs outside the repository that the user means. That is the one around the folder
 // original, or with isUpload one on the user's machine. Call it after [Root.InspectModules].
 func (r *Root) WatchGit(original string, isUpload bool) *GitWatch {
 	original, _ = filepath.Abs(original) // the copy of the root has needed that too
-	meant := repositoryAround(original)
+	meant, _ := repositoryAround(original)
 	if isUpload {
 		meant = nil
 	} else if meant == nil {
@@ -59,11 +61,17 @@ func (r *Root) WatchGit(original string, isUpload bool) *GitWatch {
 	}
 	_, noGit := exec.LookPath("git")
 	w := &GitWatch{root: r, IsBlind: noGit != nil || Getenv(r.Environ, envGitTrace) != ""}
-	aroundRun := repositoryAround(filepath.Dir(r.dir.Path))
+	aroundRun, _ := repositoryAround(filepath.Dir(r.dir.Path))
 	for _, c := range r.commands() {
-		found := repositoryAround(c.Dir)
+		if !subpath.Contains(r.dir.Path, c.Dir) {
+			continue
+		}
+		found, top := repositoryAround(c.Dir)
+		if os.SameFile(found, meant) && !subpath.Contains(r.dir.Path, top) && asksByFolder(textOf(c, r.dir.Root)) {
+			w.Suspects, w.isDisplaced, w.IsBlind = append(w.Suspects, c), true, true
+		}
 		isForeign := os.SameFile(found, aroundRun) && !os.SameFile(found, meant) // git would answer, but about that one
-		if found != nil && !isForeign || !subpath.Contains(r.dir.Path, c.Dir) {
+		if found != nil && !isForeign {
 			continue
 		}
 		w.IsBlind = w.IsBlind || isForeign
@@ -80,14 +88,14 @@ func (r *Root) WatchGit(original string, isUpload bool) *GitWatch {
 	return w
 }
 
-// repositoryAround returns the .git that git finds from dir, or nil.
-func repositoryAround(dir string) fs.FileInfo {
+// repositoryAround returns the .git that git finds from dir, or nil, and the folder that has it.
+func repositoryAround(dir string) (git fs.FileInfo, top string) {
 	for _, above := range home.Upwards(dir) {
 		if info, err := os.Stat(filepath.Join(above, ".git")); err == nil {
-			return info
+			return info, above
 		}
 	}
-	return nil
+	return nil, ""
 }
 
 // Trace returns the environment under which git reports what it is asked. Call check once the command has ended. It
@@ -111,15 +119,24 @@ func (w *GitWatch) Trace() (env []string, check func() error) {
 				}
 			}
 			if !mayFail(texts, command) {
-				return NoAnswer(where, command)
+				return noAnswer(where, command)
 			}
 		}
 		return nil
 	}
 }
 
-// NoAnswer returns the refusal of a question to git at some place. The advice has the command as its example.
-func NoAnswer(where, command string) error {
+// Refusal returns the error for a suspect that runs.
+func (w *GitWatch) Refusal(suspect usage.Command) error {
+	if w.isDisplaced {
+		return failure.Usagef("%s asks git about a relative path, but the run works in a copy of the root at another path, so nothing was changed: "+
+			"ask from the top of the repository, as in git -C \"$(git rev-parse --show-toplevel)\" log -- app, or give the value as a variable", suspect.Where)
+	}
+	return noAnswer(suspect.Where, "describe")
+}
+
+// noAnswer returns the refusal of a question to git at some place. The advice has the command as its example.
+func noAnswer(where, command string) error {
 	return failure.Usagef("%s asks git, but the run's copy of the root is not in its repository, so nothing was changed: "+
 		"give the value as a variable, or run the root from git; if no answer is needed, say so in that command, as in $(git %s || true)", where, command)
 }

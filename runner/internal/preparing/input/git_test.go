@@ -70,6 +70,27 @@ func TestDataSourceThatIsTurnedOffRunsNoCommand(t *testing.T) {
 	}
 }
 
+func TestWhichQuestionsDependOnTheFolder(t *testing.T) {
+	for text, want := range map[string]bool{
+		`$(git log -1 --format=%h -- ../app)`: true,
+		`$(git log -1 --format=%h -- "app")`:  true,
+		`$(git log -1 .)`:                     true,
+		`$(git rev-parse HEAD:./app)`:         true,
+		`$(git ls-files | wc -l)`:             true,
+
+		`$(git rev-parse HEAD) ./next`:                            false,
+		`$(git -C .. describe --tags)`:                            false,
+		`$(git log main..HEAD)`:                                   false,
+		`$(git log -1 -- :/app)`:                                  false,
+		`$(git log -1 -- app || true)`:                            false,
+		`$(git -C "$(git rev-parse --show-toplevel)" log -- app)`: false,
+	} {
+		if asksByFolder(text) != want {
+			t.Errorf("%s: want %t", text, want)
+		}
+	}
+}
+
 func TestQuestionIsFoundInAnyScript(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	pieces := []string{"$(", ")", "`", "||", ";", "${A:-", "}", "git ", "log", `"`, " ", "\n"}

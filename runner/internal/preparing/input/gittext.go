@@ -27,11 +27,13 @@ var (
 	// otherRepository matches the text up to a question's command, if that is about another repository than the one
 	// around the root: one that the program has made, one at an absolute path, or one on another machine.
 	otherRepository = lazyregexp.New(gitOptions + `(clone|init)\b|(\bcd|\s-C)\s+["']?[/~]|GIT_DIR=|--git-dir|\bssh\s.*(<<|'[^'\n]*$|\\\$\([^\n]*$)`)
-	commentLine     = lazyregexp.New(`(?m)^\s*#.*`)
-	inAssignment    = lazyregexp.New(`(^|[;&{]|\b(then|else|do)\s)\s*\w+=\S*\$\([^;&]*(&&[^;&]*)?$`)
-	wordGit         = lazyregexp.New(`\bgit\b`)
-	pathWord        = lazyregexp.New(`[\w./-]+`)
-	scriptName      = lazyregexp.New(`\.(sh|bash|py|rb|pl|[cm]?js|ts)$|(^|/)Makefile$`)
+	// byFolder matches a question from its command on, if the answer depends on the folder in which it is asked.
+	byFolder     = lazyregexp.New(`^ls-(files|tree)\b|^[^\n)|;&` + "`" + `]*(\s--\s+["']?[\w.]|[\s:]["']?\.\.?(/|["'\s)]|$)|--show-prefix)`)
+	commentLine  = lazyregexp.New(`(?m)^\s*#.*`)
+	inAssignment = lazyregexp.New(`(^|[;&{]|\b(then|else|do)\s)\s*\w+=\S*\$\([^;&]*(&&[^;&]*)?$`)
+	wordGit      = lazyregexp.New(`\bgit\b`)
+	pathWord     = lazyregexp.New(`[\w./-]+`)
+	scriptName   = lazyregexp.New(`\.(sh|bash|py|rb|pl|[cm]?js|ts)$|(^|/)Makefile$`)
 )
 
 // textOf returns a command's line, followed by the scripts that it names, and by those that they name.
@@ -78,11 +80,25 @@ func scriptAt(path string) string {
 }
 
 // asksGit reports whether a shell would take an empty answer from git about the repository around its folder.
-func asksGit(text string) bool {
-	return slices.ContainsFunc(gitQuestion().FindAllStringSubmatchIndex(text, -1), func(at []int) bool {
-		isDefault := at[2] >= 0 // whether the variable is set shows only when the program runs
-		return !isDefault && !hasFallback(text, at[1]) && !otherRepository().MatchString(text[:at[5]])
+func asksGit(text string) bool { return len(questions(text)) > 0 }
+
+// asksByFolder is [asksGit] for the questions that name a relative path, or list the current folder. A program that
+// has looked for the top of the repository may have gone there.
+func asksByFolder(text string) bool {
+	return slices.ContainsFunc(questions(text), func(at int) bool {
+		return byFolder().MatchString(strings.TrimLeft(text[at:], " \t")) && !strings.Contains(text[:at], "--show-toplevel")
 	})
+}
+
+// questions returns the index at which the command of each question begins.
+func questions(text string) (all []int) {
+	for _, at := range gitQuestion().FindAllStringSubmatchIndex(text, -1) {
+		isDefault := at[2] >= 0 // whether the variable is set shows only when the program runs
+		if !isDefault && !hasFallback(text, at[1]) && !otherRepository().MatchString(text[:at[5]]) {
+			all = append(all, at[5])
+		}
+	}
+	return all
 }
 
 // mayFail reports whether a text has this command of git, in any language, and a fallback for each use of it.
