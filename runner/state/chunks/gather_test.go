@@ -314,7 +314,7 @@ func randomDocument() []byte {
 func bomb(t *testing.T) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	z := gzip.NewWriter(&b)
+	z, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // the level is valid
 	spaces := bytes.Repeat([]byte(" "), 1<<20)
 	write := func() (end int) {
 		if _, err := z.Write(spaces); err != nil {
