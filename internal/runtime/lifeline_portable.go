@@ -7,8 +7,6 @@ import (
 	"os/exec"
 	"strconv"
 	"syscall"
-
-	"golang.org/x/sys/unix"
 )
 
 // lifeline sends a child one SIGINT if the runner is killed, so that the child saves its state, and
@@ -46,20 +44,6 @@ func (l lifeline) tie(pid int, out *pipes) {
 	if shell.Start() == nil {
 		_ = shell.Process.Release()
 	}
-}
-
-// duplicate returns a copy of f for a child. Handing down f itself would make it block, and then
-// closing it would no longer end a read.
-func duplicate(f *os.File) (*os.File, error) {
-	conn, err := f.SyscallConn()
-	if err != nil {
-		return nil, err
-	}
-	var copied int
-	if failed := conn.Control(func(fd uintptr) { copied, err = unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0) }); failed != nil {
-		return nil, failed
-	}
-	return os.NewFile(uintptr(copied), f.Name()), err
 }
 
 // close closes the pipe. Call it after the child's group has ended.

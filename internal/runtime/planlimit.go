@@ -30,7 +30,7 @@ type planLimit struct {
 	left     int
 	done     bool
 	exceeded func()
-	pipe     *os.File // small at first, so that the runtime cannot get far ahead
+	pipe     *os.File // small at first, so that the runtime cannot get far ahead; nil under a [Hold], where it cannot anyway
 
 	text      textReader // nil with -json
 	cmd       *exec.Cmd  // the step

@@ -14,10 +14,6 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// readPatience is how long a run that needs the journal tries to read it. An API server that is starting first gives no
-// answer, and then refuses every request.
-const readPatience = 20 * time.Second
-
 // needsJournal reports whether the run must not go on without having read the journal. An apply could create again what
 // a killed one has made, and a destroy would leave that behind.
 func (r *Recovery) needsJournal() bool {
@@ -65,7 +61,7 @@ func (r *Recovery) readPatiently(ctx context.Context) (journal.Journal, error) {
 		cancel()
 		_, isFile := r.Recorder.Journal.Store.(journal.File)
 		mayPass := err != nil && !errors.Is(err, journal.ErrUnreadable) && !isFile
-		if !mayPass || !r.needsJournal() || time.Since(began) >= readPatience || !timeout.Pause(ctx, r.Steps.Stop, time.Second) {
+		if !mayPass || !r.needsJournal() || time.Since(began) >= step.RefusalTime || !timeout.Pause(ctx, r.Steps.Stop, time.Second) {
 			return j, err
 		}
 	}

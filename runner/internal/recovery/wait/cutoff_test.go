@@ -15,8 +15,14 @@ func TestWhichRunABusyObjectHoldsUp(t *testing.T) {
 		prepare func(*world)
 		want    ending
 	}{
-		"its update may have begun unseen": {func(w *world) { w.resume(approval.Steps{}, tfjson.ActionUpdate); w.plans(tfjson.ActionUpdate) }, ending{minutes: 1}},
-		"the plan deletes it":              {func(w *world) { w.cutOff(); w.plans(tfjson.ActionDelete) }, ending{warns: true}},
+		"its update may have begun unseen":      {func(w *world) { w.resume(approval.Steps{}, tfjson.ActionUpdate); w.plans(tfjson.ActionUpdate) }, ending{minutes: 1}},
+		"recorded ahead, and no longer planned": {func(w *world) { w.putOnRecord(approval.Update{Ahead: true}) }, ending{minutes: 1}},
+		"recorded ahead, and still planned": {func(w *world) {
+			w.putOnRecord(approval.Update{Ahead: true})
+			w.plans(tfjson.ActionUpdate)
+			w.set("status", "ACTIVE")
+		}, ending{}},
+		"the plan deletes it": {func(w *world) { w.cutOff(); w.plans(tfjson.ActionDelete) }, ending{warns: true}},
 		"the approval has ended": {func(w *world) {
 			w.ExpectPlan = "p3:1"
 			w.edit(func(r *approval.Ledger) { r.Use(w.ExpectPlan); r.NoteDoubt(w.at, approval.Unready) })

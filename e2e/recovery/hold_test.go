@@ -1,0 +1,101 @@
+//go:build matrix
+
+package recovery
+
+import (
+	"net/http"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// writesJournal matches the writes of the journal. A create names its Secret only in its body, and the state's Secret
+// comes from the runtime.
+func writesJournal(r *http.Request) bool {
+	return r.Method != http.MethodGet && harness.About("secrets")(r) && !strings.Contains(r.UserAgent(), "HashiCorp") && !strings.Contains(r.URL.Path, "/tfstate-")
+}
+
+func withLedger(t *testing.T, runtime tools.Runtime) (files, *harness.Kubernetes, *harness.Faults) {
+	f, k, faults := harness.FaultyCluster(t, runtime)
+	f.Env = append(f.Env, "PROBE_LEDGER="+filepath.Join(f.Dir, "ledger"))
+	return files{Fixture: f}, k, faults
+}
+
+const holds = "no further change begins until the run can record it"
+
+func TestKillWhileTheJournalFailsCreatesNothingTwice(t *testing.T) {
+	t.Parallel()
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f, k, faults := withLedger(t, runtime)
+		_, open := f.Hold(t, "after-create-first")
+		l := f.Start(t, "apply", "--checkpoint")
+		l.Await(t, "the journal is quiet", func() bool { return harness.RestsAt(k.Journal(t), "probe_file.first") })
+		faults.Harms(harness.When(writesJournal, harness.Fails))
+		open()
+		l.Says(t, holds)
+		l.Await(t, "the first file is saved", func() bool { return strings.Contains(string(k.State(t)), "probe_file") })
+		time.Sleep(time.Second) // the second would be made by now
+		l.KillPod(t)
+		faults.Harms(nil)
+		f.Must(t, 0, "apply", "--force-unlock", k.Holder(t))
+		f.wantLedger(t, "create first", "create second")
+	})
+}
+
+func TestFirstWriteThatStaysRefusedChangesNothing(t *testing.T) {
+	t.Parallel()
+	f, k, faults := withLedger(t, tools.Default(t, "terraform").Runtime)
+	faults.Harms(harness.When(writesJournal, harness.Forbidden))
+	f.Must(t, 0, "plan")
+	o := f.Must(t, result.ExitFailed, "apply")
+	harness.CheckText(t, o.Result.Error.Tail, []string{"nothing was changed", "--on-unknown=continue", "forbidden"})
+	if f.wantLedger(t, ""); o.Result.Error.Reason != result.ReasonRBAC || k.Holder(t) != "" {
+		t.Errorf("want the reason rbac, and no lock\n%s", o)
+	}
+	f.Must(t, 0, "apply", "--on-unknown=continue")
+	f.wantLedger(t, "create first", "create second")
+}
+
+// The hold keeps back the provisioner's command. That must not end in a race with the signal.
+func TestStopDuringAHoldKeepsAFinishedProvisioner(t *testing.T) {
+	t.Parallel()
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f, k, faults := withLedger(t, runtime)
+		f.Write(t, "a_override.tf", `resource "probe_file" "first" {
+  provisioner "local-exec" { command = "echo ran >>${var.files}/runs" }
+}`)
+		_, open := f.Hold(t, "after-create-first")
+		l := f.Start(t, "apply", "--var=second=false")
+		l.Await(t, "the journal is quiet", func() bool { return harness.RestsAt(k.Journal(t), "probe_file.first") })
+		faults.Harms(harness.When(writesJournal, harness.Fails))
+		open()
+		l.Says(t, holds)
+		l.Signal(t, syscall.SIGTERM)
+		faults.Harms(nil)
+		l.Finish(t)
+		f.Must(t, 0, "apply", "--var=second=false")
+		f.wantLedger(t, "create first")
+		harness.WantFile(t, f.Files+"/runs", "ran\n")
+	})
+}
+
+func TestKillInASlowDeleteBeforeAReplacementAsksNothing(t *testing.T) {
+	t.Parallel()
+	f, k, _ := withLedger(t, tools.Default(t, "terraform").Runtime)
+	f.Must(t, 0, "apply")
+	reached, open := f.Hold(t, "before-delete-second")
+	replace := []string{"--replace", "probe_file.first", "--replace", second}
+	l := f.Start(t, "apply", replace...)
+	reached(l)
+	l.Await(t, "the journal is quiet", func() bool { j := k.Journal(t); return len(j.Runs) > 0 && len(j.Runs[0].UnderWay) > 0 })
+	l.KillPod(t)
+	open()
+	f.Must(t, 0, "apply", append(replace, "--force-unlock", k.Holder(t))...)
+	f.wantLedger(t, "create first", "create second", "delete second", "delete first", "create first", "create second")
+}

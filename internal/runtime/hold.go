@@ -1,0 +1,51 @@
+package runtime
+
+import (
+	"os/exec"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/captf/captf-runner/internal/proc"
+)
+
+// Hold keeps a runtime from printing until it returns. A runtime prints the start of a change before it calls the
+// provider, so no change begins meanwhile. It is called before the first line of standard output, and after each.
+//
+// It has to return once lifted is closed. It may call kill, which ends a runtime that is known to be held, and reports
+// whether it has. A SIGINT would not do, since the changes that are waiting to be printed would still begin.
+type Hold func(lifted <-chan struct{}, kill func() bool)
+
+// catchUpTime is how long a runtime gets to print what a hold has kept back, before it is asked to stop. It would
+// otherwise take a provisioner for interrupted whose end it has not printed yet.
+const catchUpTime = 500 * time.Millisecond
+
+// gate calls the [Hold] of one process, if it has any.
+type gate struct {
+	hold      Hold
+	cmd       *exec.Cmd
+	isHolding atomic.Bool
+	lifted    chan struct{}
+	lifting   sync.Once
+}
+
+func (g *gate) wait() {
+	g.isHolding.Store(true)
+	defer g.isHolding.Store(false)
+	g.hold(g.lifted, g.kill)
+}
+
+// kill spares a script around the runtime, which may pass on the output late. Its runtime could then be in the middle of
+// a change.
+func (g *gate) kill() bool {
+	pid := g.cmd.Process.Pid
+	return !proc.IsInterpreter(pid) && syscall.Kill(-pid, syscall.SIGKILL) == nil
+}
+
+// lift ends this hold and all later ones, and reports whether the process was being held.
+func (g *gate) lift() (wasHolding bool) {
+	wasHolding = g.isHolding.Load()
+	g.lifting.Do(func() { close(g.lifted) })
+	return wasHolding
+}

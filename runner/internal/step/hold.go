@@ -1,0 +1,109 @@
+package step
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"sync/atomic"
+	"time"
+
+	"github.com/captf/captf-runner/internal/runtime"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+const (
+	// RefusalTime is how long a run repeats a refused request for a record that it needs. An API server that is starting
+	// first gives no answer, and then refuses every request.
+	RefusalTime = 20 * time.Second
+	// outageTime is how long a command that has changed nothing waits for a record. It then fails.
+	outageTime = 2 * time.Minute
+	// midwayTime is how long a command that has changed something waits. It then goes on, because one of its own later
+	// steps may be what mends the writes, as with a webhook whose server is yet to be created.
+	midwayTime = time.Minute
+)
+
+var errSlowWrite = errors.New("the write got no answer")
+
+// patience returns how long a command waits for a record whose last write has failed like this, or not at all.
+func patience(failed error, hasChanged bool) time.Duration {
+	switch reason := failure.ReasonOf(failed); {
+	case errors.As(failed, new(*fs.PathError)): // a disk does not mend itself
+		return 0
+	case reason == result.ReasonRBAC, reason == result.ReasonQuota:
+		return RefusalTime
+	case hasChanged:
+		return midwayTime
+	}
+	return outageTime
+}
+
+// holding makes one command wait for its latches.
+type holding struct {
+	latches    []*Latch
+	console    *console.Console
+	hasChanged atomic.Bool
+	hasTold    bool
+	unrecorded error // why the command was killed before its first change, or nil
+}
+
+func (h *holding) see(_ runtime.Event, sofar *runtime.Output) {
+	h.hasChanged.Store(len(sofar.Changes) > 0)
+}
+
+// hold is a [runtime.Hold].
+func (h *holding) hold(lifted <-chan struct{}, kill func() bool) {
+	for _, l := range h.latches {
+		if h.unrecorded != nil {
+			return
+		}
+		switch err := h.await(l, lifted); {
+		case err == nil:
+		case !h.hasChanged.Load() && kill():
+			h.unrecorded = err
+		default:
+			l.lift()
+			h.console.Warn("the run goes on although it cannot record its changes, so a kill could now create something twice", "error", err)
+		}
+	}
+}
+
+// await returns an error if a latch has stayed closed for too long.
+func (h *holding) await(l *Latch, lifted <-chan struct{}) error {
+	for began := time.Now(); ; {
+		isOpen, failed := l.IsOpen()
+		select {
+		case <-lifted:
+			return nil
+		default:
+		}
+		if isOpen {
+			return nil
+		}
+		left := patience(failed, h.hasChanged.Load()) - time.Since(began)
+		if left <= 0 {
+			return cmp.Or(failed, errSlowWrite)
+		}
+		if failed != nil && !h.hasTold {
+			h.hasTold = true
+			h.console.Info("no further change begins until the run can record it")
+		}
+		select {
+		case <-l.news:
+		case <-time.After(left):
+		case <-lifted:
+		}
+	}
+}
+
+// asUnrecorded returns the failure of a command that was killed because its first record could not be written.
+func (o Outcome) asUnrecorded() *failure.Error {
+	err := fmt.Errorf("nothing was changed, because the run cannot record its changes, and a kill could then create something twice "+
+		"(--on-unknown=continue takes that risk): %w", o.unrecorded)
+	if failure.DiskFull(err) {
+		return failure.New(result.ReasonDisk, o.Name, err)
+	}
+	return failure.Request(o.Name, err)
+}
