@@ -115,6 +115,38 @@ resource "kubernetes_secret_v1" "ignores" {
 	})
 }
 
+func TestPasswordThroughALocalIsTheSameInBothSecrets(t *testing.T) {
+	s := newState(t, "terraform", "")
+	s.Mirror = tools.Providers(t)
+	secret := func(name, more string) string {
+		return fmt.Sprintf("resource \"kubernetes_secret_v1\" %[1]q {\n metadata {\n name = %[1]q\n namespace = %q\n }\n data = { password = local.password }\n %s\n}\n",
+			name, s.kube.Object.Namespace, more)
+	}
+	s.Write(t, "main.tf", fmt.Sprintf(`
+provider "kubernetes" { config_path = %q }
+resource "random_password" "db" { length = 20 }
+locals { password = random_password.db.result }
+`, s.kube.Kubeconfig)+secret("ignores", "lifecycle { ignore_changes = [data] }")+secret("follows", "")+secret("later", "depends_on = [terraform_data.gate]"))
+	s.gateAfter(t, "kubernetes_secret_v1.ignores, kubernetes_secret_v1.follows")
+	s.killUnsaved(t)
+	o := s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...)
+	wantSaid(t, o.Stdout, "it would keep its old data, although random_password.db")
+	s.WantState(t, "kubernetes_secret_v1.follows")
+}
+
+func TestSecretThatOnlyAProvisionerUsesNeedsAnAnswer(t *testing.T) {
+	s := newSite(t, "terraform", provider+`
+resource "aws_iam_user" "ci" { name = "ci" }
+resource "aws_iam_access_key" "ci" { user = aws_iam_user.ci.name }
+resource "terraform_data" "login" {
+  depends_on = [terraform_data.gate]
+  provisioner "local-exec" { command = "test -n '${aws_iam_access_key.ci.secret}'" }
+}`)
+	s.gateAfter(t, "aws_iam_access_key.ci")
+	s.killUnsaved(t)
+	wantAsked(t, s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...), "aws_iam_access_key.ci", "secret")
+}
+
 // onServices runs each test with both runtimes, against one PostgreSQL and one Vault.
 func onServices(t *testing.T, root string, tests map[string]func(*testing.T, *serviceSite)) {
 	t.Parallel()

@@ -22,9 +22,13 @@ func TestNoSecretIsLostUnnoticed(t *testing.T) {
 		return s.key(false)
 	}
 	scenarios{
-		"in use":                         {asks, "", "cannot read its secret", func(s *stack) { s.key(true) }},
-		"a person has agreed":            {goesOn, "a=1", "WARN.*without its secret", func(s *stack) { s.key(true).WithoutSecret = true }},
-		"shown to be unused":             {goesOn, "a=1", "", func(s *stack) { mentioned(s) }},
+		"in use":              {asks, "", "cannot read its secret", func(s *stack) { s.key(true) }},
+		"a person has agreed": {goesOn, "a=1", "WARN.*without its secret", func(s *stack) { s.key(true).WithoutSecret = true }},
+		"shown to be unused":  {goesOn, "a=1", "", func(s *stack) { mentioned(s) }},
+		"a provisioner uses it": {asks, "", "cannot read its secret", func(s *stack) {
+			s.must(os.WriteFile(filepath.Join(s.dir.Root, "main.tf"), []byte(`locals { command = "login ${aws_key.a.secret}" }`), 0o600))
+			s.key(false)
+		}},
 		"a failed plan may hide its use": {asks, "", "its secret", func(s *stack) { mentioned(s); s.started("aws_vm.b", "2").broken = true }},
 		"no plan shows its create":       {asks, "", "has failed", func(s *stack) { b := s.key(true); s.atPlan(2, func() { b.needs = "aws_vm.skipped" }) }},
 	}.check(t)

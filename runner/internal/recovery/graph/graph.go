@@ -104,6 +104,17 @@ func (g Graph) DependenciesThrough(of string, passable func(resource string) boo
 	return g.walk(g.resources, []string{address.WithoutKeys(of)}, passable)
 }
 
+// Carries reports whether a reference in a resource names a local, a variable or a module's output that is computed from
+// the resource source, with no other resource between them.
+func (g Graph) Carries(resource, reference, source string) bool {
+	resource, reference = address.WithoutKeys(resource), address.WithoutKeys(reference)
+	if steps := strings.Split(reference, "."); len(steps) == 3 && steps[0] == "module" {
+		reference = "module." + steps[1] + ".output." + steps[2]
+	}
+	node := strings.TrimSuffix(resource, address.InModule(resource)) + reference
+	return !g.resources[node] && slices.Contains(g.walk(g.resources, []string{node}, func(string) bool { return false }), address.WithoutKeys(source))
+}
+
 func (g Graph) walk(kind map[string]bool, queue []string, passable func(resource string) bool) []string {
 	reached := map[string]bool{}
 	for i := 0; i < len(queue); i++ {

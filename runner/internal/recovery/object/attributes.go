@@ -146,3 +146,15 @@ func argument(path string) string {
 	name, _, _ := strings.Cut(path, ".")
 	return name
 }
+
+// ArgumentsThatDiffer returns the top-level attributes in which two objects differ.
+func (a Attributes) ArgumentsThatDiffer(other Attributes) (names []string) {
+	for _, one := range []Attributes{a, other} {
+		for path := range one {
+			if a[path] != other[path] && !slices.Contains(names, argument(path)) {
+				names = append(names, argument(path))
+			}
+		}
+	}
+	return names
+}

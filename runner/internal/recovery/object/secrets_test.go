@@ -80,3 +80,26 @@ func TestStaleSecrets(t *testing.T) {
 		})
 	}
 }
+
+func TestSecretThatComesThroughALocal(t *testing.T) {
+	const fromLocal = `{"references": ["local.db"]}`
+	for name, tt := range map[string]struct {
+		expressions, change string
+		isStale             bool
+	}{
+		"ignored":         {`"password": ` + fromLocal, `"actions": ["no-op"]`, true},
+		"sent":            {`"password": ` + fromLocal, `"actions": ["update"], "after_unknown": {"password": true}`, false},
+		"another part":    {`"user": ` + fromLocal, `"actions": ["no-op"]`, false},
+		"sent in another": {`"password": ` + fromLocal + `, "key": ` + fromLocal, `"actions": ["update"], "after_unknown": {"key": true}`, false},
+		"another local":   {`"password": {"references": ["local.other"]}`, `"actions": ["no-op"]`, false},
+	} {
+		changes := changesIn(t, fmt.Sprintf(`{"resource_changes": [
+			{"address": "random_password.p", "change": {"actions": ["create"], "after_unknown": {"result": true}, "after_sensitive": {"result": true}}},
+			{"address": "a.role", "change": {%s, "after_sensitive": {"password": true}}}],
+			"configuration": {"root_module": {"resources": [{"address": "a.role", "expressions": {%s}}]}}}`, tt.change, tt.expressions))
+		got := IndirectStaleSecrets(changes, map[string]bool{"a.role": true}, func(_, reference, _ string) bool { return reference == "local.db" })
+		if (len(got) > 0) != tt.isStale {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
