@@ -12,7 +12,7 @@ builds:
     targets: [linux_amd64, linux_arm64, darwin_amd64, darwin_arm64]
     env: [CGO_ENABLED=0]
     flags: [-trimpath]
-    ldflags: ["-s -w -buildid= -X main.version=v{{ .Version }} -X main.commit={{ .Env.COMMIT }}"]
+    ldflags: ["-s -w -funcalign=16 -buildid= -X main.version=v{{ .Version }} -X main.commit={{ .Env.COMMIT }}"]
   - <<: *command
     id: statesrv
     binary: statesrv

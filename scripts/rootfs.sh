@@ -11,7 +11,7 @@ mkdir -p "$root/etc/ssl/certs" "$root/usr/share/doc/$1" "$2/empty"
 install -m 644 "$ca" "$root/etc/ssl/certs/ca-certificates.crt"
 if [ -e go.mod ]; then
 	CGO_ENABLED=0 GOOS=linux go build -trimpath -buildvcs=false \
-		-ldflags "-s -w -buildid= -X main.version=$VERSION -X main.commit=$COMMIT" -o "$root/$1" "./cmd/$1"
+		-ldflags "-s -w -funcalign=16 -buildid= -X main.version=$VERSION -X main.commit=$COMMIT" -o "$root/$1" "./cmd/$1"
 else
 	arch=$(go env GOARCH)
 	case $(go version -m "$1") in
