@@ -1,8 +1,8 @@
 package tfstate
 
 import (
-	"crypto/rand"
 	"encoding/base64"
+	"math/rand/v2"
 	"strings"
 	"testing"
 )
@@ -15,7 +15,7 @@ func TestSizeWarningAllowsForALooserRuntime(t *testing.T) {
 		1_100_000: "", // it is split already
 	} {
 		random := make([]byte, size)
-		_, _ = rand.Read(random)
+		_, _ = rand.NewChaCha8([32]byte{}).Read(random)
 		got := SizeWarning(Compress(base64.StdEncoding.AppendEncode(nil, random)))
 		if !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%d bytes: got %q, want %q", size, got, want)

@@ -2,10 +2,10 @@ package operation
 
 import (
 	"bytes"
-	"crypto/rand"
 	"encoding/base64"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"testing"
 	"time"
@@ -22,7 +22,7 @@ import (
 // stateOfBase64 returns a state that takes about this many bytes in its Secret, and a third more uncompressed.
 func stateOfBase64(size int) []byte {
 	random := make([]byte, size)
-	_, _ = rand.Read(random)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(random)
 	return fmt.Appendf(nil, `{"version": 4, "lineage": "l", "resources": [], "x": %q}`, base64.StdEncoding.EncodeToString(random))
 }
 
