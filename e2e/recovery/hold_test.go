@@ -18,7 +18,7 @@ import (
 // writesJournal matches the writes of the journal. A create names its Secret only in its body, and the state's Secret
 // comes from the runtime.
 func writesJournal(r *http.Request) bool {
-	return r.Method != http.MethodGet && harness.About("secrets")(r) && !strings.Contains(r.UserAgent(), "HashiCorp") && !strings.Contains(r.URL.Path, "/tfstate-")
+	return r.Method != http.MethodGet && harness.About("secrets")(r) && strings.HasPrefix(r.UserAgent(), "captf-runner") && !strings.Contains(r.URL.Path, "/tfstate-")
 }
 
 func withLedger(t *testing.T, runtime tools.Runtime) (files, *harness.Kubernetes, *harness.Faults) {
@@ -60,6 +60,19 @@ func TestFirstWriteThatStaysRefusedChangesNothing(t *testing.T) {
 	}
 	f.Must(t, 0, "apply", "--on-unknown=continue")
 	f.wantLedger(t, "create first", "create second")
+}
+
+func TestStopDuringTheFirstHoldChangesNothing(t *testing.T) {
+	t.Parallel()
+	f, k, faults := withLedger(t, tools.Default(t, "tofu").Runtime)
+	faults.Harms(harness.When(writesJournal, harness.Fails))
+	l := f.Start(t, "apply")
+	l.Says(t, holds)
+	l.Signal(t, syscall.SIGTERM)
+	if o := l.Finish(t); o.Code != result.ExitRetry || k.Holder(t) != "" {
+		t.Errorf("want exit 3, and no lock\n%s", o)
+	}
+	f.wantLedger(t, "")
 }
 
 // The hold keeps back the provisioner's command. That must not end in a race with the signal.

@@ -2,6 +2,7 @@ package runtime
 
 import (
 	"os/exec"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -26,6 +27,7 @@ type gate struct {
 	hold      Hold
 	cmd       *exec.Cmd
 	isHolding atomic.Bool
+	ended     chan struct{} // closed once the process has ended
 	lifted    chan struct{}
 	lifting   sync.Once
 }
@@ -36,11 +38,16 @@ func (g *gate) wait() {
 	g.hold(g.lifted, g.kill)
 }
 
-// kill spares a script around the runtime, which may pass on the output late. Its runtime could then be in the middle of
-// a change.
+// kill spares a wrapper, which may pass on the output late, so that its runtime is in the middle of a change. It returns
+// once the process has ended, since room in the pipe would let one more line through.
 func (g *gate) kill() bool {
 	pid := g.cmd.Process.Pid
-	return !proc.IsInterpreter(pid) && syscall.Kill(-pid, syscall.SIGKILL) == nil
+	isOther := func(child int) bool { return !proc.IsPlugin(child) }
+	if !proc.IsRuntime(pid) || slices.ContainsFunc(childrenOf(pid), isOther) || syscall.Kill(-pid, syscall.SIGKILL) != nil {
+		return false
+	}
+	<-g.ended
+	return true
 }
 
 // lift ends this hold and all later ones, and reports whether the process was being held.

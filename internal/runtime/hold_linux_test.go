@@ -83,16 +83,28 @@ func TestStopLetsAHeldProcessCatchUp(t *testing.T) {
 	}
 }
 
-func TestHoldKillsNoScriptAroundARuntime(t *testing.T) {
+func TestHoldKillsNoWrapperOfARuntime(t *testing.T) {
 	const text = "echo planned; echo creating"
-	script := filepath.Join(t.TempDir(), "wrapper")
+	dir := t.TempDir()
+	tofu, script := filepath.Join(dir, "tofu"), filepath.Join(dir, "terraform")
 	filetest.Put(t, script, "#!/bin/sh\n"+text)
-	for command, want := range map[string]bool{"-c": true, script: false} {
+	if err := os.Symlink("/bin/sh", tofu); err != nil {
+		t.Fatal(err)
+	}
+	for name, row := range map[string]struct {
+		command []string
+		kills   bool
+	}{
+		"the runtime":     {[]string{tofu, "-c", text}, true},
+		"another program": {[]string{"/bin/sh", "-c", text}, false},
+		"a script":        {[]string{tofu, script}, false},
+		"a pipeline":      {[]string{tofu, "-c", "{ echo planned; sleep 0.3; echo creating; } | cat"}, false},
+	} {
 		var killed bool
-		p, _ := holdAt(t, text, "planned\n", func(_ <-chan struct{}, kill func() bool) { killed = kill() })
-		p.Command[1] = command
-		if exit, err := p.Run(t.Context(), NewStop(time.Minute)); err != nil || killed != want || (exit.Code != 0) != want {
-			t.Errorf("sh %s: killed %t, %+v, %v", command, killed, exit, err)
+		p, out := holdAt(t, "", "planned\n", func(_ <-chan struct{}, kill func() bool) { killed = kill() })
+		p.Command = row.command
+		if _, err := p.Run(t.Context(), NewStop(time.Minute)); err != nil || killed != row.kills || strings.Contains(out.String(), "creating") == killed {
+			t.Errorf("%s: killed %t, printed %q, %v", name, killed, out, err)
 		}
 	}
 }

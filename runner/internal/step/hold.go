@@ -49,8 +49,10 @@ type holding struct {
 	unrecorded error // why the command was killed before its first change, or nil
 }
 
-func (h *holding) see(_ runtime.Event, sofar *runtime.Output) {
-	h.hasChanged.Store(len(sofar.Changes) > 0)
+func (h *holding) see(e runtime.Event, _ *runtime.Output) {
+	if e.ChangesResource() || e.Type == "action_start" {
+		h.hasChanged.Store(true)
+	}
 }
 
 // hold is a [runtime.Hold].
@@ -59,32 +61,32 @@ func (h *holding) hold(lifted <-chan struct{}, kill func() bool) {
 		if h.unrecorded != nil {
 			return
 		}
-		switch err := h.await(l, lifted); {
+		switch isLifted, err := h.await(l, lifted); {
 		case err == nil:
-		case !h.hasChanged.Load() && kill():
+		case !h.hasChanged.Load() && kill(): // also at a stop, before which the runtime would begin its first changes
 			h.unrecorded = err
-		default:
+		case !isLifted:
 			l.lift()
 			h.console.Warn("the run goes on although it cannot record its changes, so a kill could now create something twice", "error", err)
 		}
 	}
 }
 
-// await returns an error if a latch has stayed closed for too long.
-func (h *holding) await(l *Latch, lifted <-chan struct{}) error {
+// await returns an error if a latch has stayed closed for too long, or if its writes are failing when the hold is lifted.
+func (h *holding) await(l *Latch, lifted <-chan struct{}) (isLifted bool, _ error) {
 	for began := time.Now(); ; {
 		isOpen, failed := l.IsOpen()
+		if isOpen {
+			return false, nil
+		}
 		select {
 		case <-lifted:
-			return nil
+			return true, failed
 		default:
-		}
-		if isOpen {
-			return nil
 		}
 		left := patience(failed, h.hasChanged.Load()) - time.Since(began)
 		if left <= 0 {
-			return cmp.Or(failed, errSlowWrite)
+			return false, cmp.Or(failed, errSlowWrite)
 		}
 		if failed != nil && !h.hasTold {
 			h.hasTold = true
@@ -100,10 +102,11 @@ func (h *holding) await(l *Latch, lifted <-chan struct{}) error {
 
 // asUnrecorded returns the failure of a command that was killed because its first record could not be written.
 func (o Outcome) asUnrecorded() *failure.Error {
-	err := fmt.Errorf("nothing was changed, because the run cannot record its changes, and a kill could then create something twice "+
-		"(--on-unknown=continue takes that risk): %w", o.unrecorded)
-	if failure.DiskFull(err) {
-		return failure.New(result.ReasonDisk, o.Name, err)
+	f := failure.Request(o.Name, o.unrecorded)
+	if failure.DiskFull(o.unrecorded) {
+		f = failure.New(result.ReasonDisk, o.Name, o.unrecorded)
 	}
-	return failure.Request(o.Name, err)
+	remedy := map[result.Reason]string{result.ReasonRBAC: "give it that right", result.ReasonQuota: "raise the quota", result.ReasonDisk: "make room"}[f.Reason]
+	return failure.New(f.Reason, o.Name, fmt.Errorf("nothing was changed, because the run cannot record its changes: %s, "+
+		"or give --on-unknown=continue, with which a kill can create something twice: %w", cmp.Or(remedy, "try again"), o.unrecorded))
 }

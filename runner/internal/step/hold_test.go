@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/captf/captf-runner/internal/runtime"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
@@ -79,4 +80,28 @@ func TestLatchNeedsAWriteThatBeganAfterItWasClosed(t *testing.T) {
 	write(l, nil)
 	l.Close()
 	wantOpen("after the writes have mended", false)
+}
+
+func TestStopDuringAHoldKillsOnlyARuntimeThatHasBegunNothing(t *testing.T) {
+	lifted := make(chan struct{})
+	close(lifted)
+	for name, row := range map[string]struct {
+		failed error
+		event  runtime.Event
+		kills  bool
+	}{
+		"nothing has begun":    {io.EOF, runtime.Event{}, true},
+		"the write is healthy": {nil, runtime.Event{}, false},
+		"a change has begun":   {io.EOF, runtime.Event{Type: "apply_start", Hook: &runtime.Hook{Action: "create"}}, false},
+		"an action has begun":  {io.EOF, runtime.Event{Type: "action_start"}, false},
+	} {
+		h, l := closedLatch()
+		if row.failed != nil {
+			write(l, row.failed)
+		}
+		h.see(row.event, nil)
+		if h.hold(lifted, func() bool { return true }); (h.unrecorded != nil) != row.kills {
+			t.Errorf("%s: want killed %t", name, row.kills)
+		}
+	}
 }

@@ -1,11 +1,15 @@
 package wait
 
 import (
+	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	tfjson "github.com/hashicorp/terraform-json"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
@@ -43,5 +47,21 @@ func TestStopForAnUpdateAsksForANewApproval(t *testing.T) {
 	w.set("status", "FAILED")
 	if f, stops := errors.AsType[*failure.Error](w.awaitCutOff()); !stops || !f.Cause.NeedsPlan || len(f.Cause.Objects) != 1 {
 		t.Errorf("the advice would be the same command: %#v", f)
+	}
+}
+
+func TestUpdateThatWasRecordedAheadHasBegunOnlyIfItsObjectHasChanged(t *testing.T) {
+	for stored, want := range map[string]ending{"old": {warns: true}, "new": {}} {
+		inWorld(t, stored, cluster, func(t *testing.T, w *world) {
+			w.change.Before, w.change.After = attributes{"version": "new"}, attributes{"version": "new"}
+			w.Pull = func(context.Context) (tfstate.File, error) {
+				kind, name, _ := strings.Cut(w.at, ".")
+				state, _ := tfstate.Parse(fmt.Appendf(nil, `{"version": 4, "lineage": "l", "resources": [
+					{"mode": "managed", "type": %q, "name": %q, "instances": [{"attributes": {"version": %q}}]}]}`, kind, name, stored))
+				return state, nil
+			}
+			w.putOnRecord(approval.Update{Ahead: true})
+			w.wantEnding(w.awaitCutOff(), want)
+		})
 	}
 }
