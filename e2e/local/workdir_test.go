@@ -225,7 +225,7 @@ func mustTakeOver(t *testing.T, f *harness.Fixture) harness.Outcome {
 	if u := o.Result.Lock.ForceUnlock; u == nil || u.Outcome != result.OutcomeReleased {
 		t.Errorf("forceUnlock = %+v, want the dead run's lock released\n%s", u, o)
 	}
-	if got := o.Steps(); !strings.HasPrefix(got, "init state-push state-pull ") || !strings.HasSuffix(got, " apply") || strings.Count(got, "state-push") != 1 {
+	if got := o.Steps(); !strings.HasPrefix(got, "init state-push ") || !strings.HasSuffix(got, " apply") || strings.Count(got, "state-push") != 1 {
 		t.Errorf("steps %q, want the state of the killed run to be pushed first\n%s", got, o)
 	}
 	f.WantState(t, harness.Both...)

@@ -103,7 +103,7 @@ func TestRescueSecretsAreRefused(t *testing.T) {
 	f.Must(t, 0, "plan", "--plan-key-file", f.PlanKey(t))
 	h.Harms(harness.When(func(r *http.Request) bool { return r.Method != http.MethodGet && harness.About("secrets")(r) }, harness.Denied))
 	rescue := t.TempDir()
-	o := f.Must(t, result.ExitPerson, "apply", "--lock-timeout", "0", "--rescue-dir", rescue)
+	o := f.Must(t, result.ExitPerson, "apply", "--lock-timeout", "0", "--rescue-dir", rescue, "--on-unknown=continue") // or it would not begin
 	harness.WantSaved(t, o, result.SavedRescueDir)
 	harness.WantRescued(t, o, harness.OnlyFile(t, rescue))
 	if set := rescueSet(t, k); len(set) > 0 {
