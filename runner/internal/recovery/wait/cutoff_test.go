@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	tfjson "github.com/hashicorp/terraform-json"
 
@@ -19,8 +20,7 @@ func TestWhichRunABusyObjectHoldsUp(t *testing.T) {
 		prepare func(*world)
 		want    ending
 	}{
-		"its update may have begun unseen":      {func(w *world) { w.resume(approval.Steps{}, tfjson.ActionUpdate); w.plans(tfjson.ActionUpdate) }, ending{minutes: 1}},
-		"recorded ahead, and no longer planned": {func(w *world) { w.putOnRecord(approval.Update{Ahead: true}) }, ending{minutes: 1}},
+		"its update may have begun unseen": {func(w *world) { w.resume(approval.Steps{}, tfjson.ActionUpdate); w.plans(tfjson.ActionUpdate) }, ending{minutes: 1}},
 		"recorded ahead, and still planned": {func(w *world) {
 			w.putOnRecord(approval.Update{Ahead: true})
 			w.plans(tfjson.ActionUpdate)
@@ -64,4 +64,15 @@ func TestUpdateThatWasRecordedAheadHasBegunOnlyIfItsObjectHasChanged(t *testing.
 			w.wantEnding(w.awaitCutOff(), want)
 		})
 	}
+}
+
+// Its start is not known, so a status of ready may still be that from before the update.
+func TestUpdateThatWasRecordedAheadIsAwaited(t *testing.T) {
+	inWorld(t, "ready", cluster, func(t *testing.T, w *world) {
+		w.set("status", "ACTIVE")
+		w.putOnRecord(approval.Update{Ahead: true})
+		if err := w.awaitCutOff(); err != nil || time.Since(w.began) < time.Minute {
+			t.Errorf("after %s: %v", time.Since(w.began), err)
+		}
+	})
 }
