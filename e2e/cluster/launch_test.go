@@ -17,9 +17,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/captf/captf-runner/cmd/captf/launchtest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/internal/test/transcript"
-	"github.com/captf/captf-runner/runner/launch/cli"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -67,25 +67,22 @@ func (l *launcher) begin(t *testing.T, op string, more ...string) *launched {
 	if op == "apply" || op == "destroy" {
 		more = append(more, "--auto-approve") // the terminal is for Ctrl-C
 	}
-	c := cli.New(cli.Env{
+	env := launchtest.Env{
 		Name: func() string { return "captf" }, In: strings.NewReader("stop\n"), Out: &done.out, Err: &done.log, Terminal: true, Interrupts: l.interrupts,
 		Connect: func() (kubernetes.Interface, string, error) { return l.client, l.object.Namespace, nil },
 		Kind:    func(string) (naming.Kind, bool) { return naming.Cluster, true },
 		Poll:    500 * time.Millisecond,
-	})
+	}
 	if l.root != "" {
 		more = append([]string{"-f", l.root}, more...)
 	}
-	c.SetArgs(append([]string{
+	args := append([]string{
 		op, "tc/" + l.object.Name, "--image", "localhost/captf-example-mirror-" + l.runtime + ":dev",
 		"--runner-image", "localhost/captf-runner:dev", "--image-pull-policy", "Never",
-	}, more...))
-	c.SilenceErrors, c.SilenceUsage = true, true
+	}, more...)
 	go func() {
-		var exit cli.Exit
-		err := c.ExecuteContext(context.WithoutCancel(t.Context()))
-		errors.As(err, &exit)
-		done.code <- exit.Code
+		code, _ := launchtest.Run(context.WithoutCancel(t.Context()), env, args)
+		done.code <- code
 	}()
 	return done
 }

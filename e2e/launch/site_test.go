@@ -19,11 +19,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/captf/captf-runner/cmd/captf/launchtest"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/internal/test/transcript"
-	"github.com/captf/captf-runner/runner/launch/cli"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 	"github.com/captf/captf-runner/runner/state/chunks"
@@ -123,19 +123,19 @@ func (s *site) launch(code int, command string, says ...string) string {
 	s.Helper()
 	var out transcript.Transcript
 	s.screen = &transcript.Transcript{}
-	c := cli.New(cli.Env{
+	env := launchtest.Env{
 		In: s.keyboard, Terminal: s.keyboard != nil, Out: &out, Err: s.screen, Poll: poll,
 		Connect: func() (kubernetes.Interface, string, error) { return s.client, s.object.Namespace, nil },
-	})
+	}
 	if s.keyboard == nil {
 		command = inScript(command)
 	}
 	words := strings.Fields(strings.ReplaceAll(command, "DIR", s.dir))
-	c.SetArgs(slices.Insert(words, 1, "tc/"+s.object.Name))
-	c.SilenceErrors, c.SilenceUsage = true, true
+	words = slices.Insert(words, 1, "tc/"+s.object.Name)
 	ctx, ended := context.WithTimeoutCause(s.Context(), 5*time.Minute, errors.New("the command does not end"))
+	var got int
 	var err error
-	go func() { err = c.ExecuteContext(ctx); ended() }()
+	go func() { got, err = launchtest.Run(ctx, env, words); ended() }()
 	for ctx.Err() == nil {
 		s.kubelet()
 		time.Sleep(poll / 5)
@@ -143,12 +143,11 @@ func (s *site) launch(code int, command string, says ...string) string {
 	if cause := context.Cause(ctx); !errors.Is(cause, context.Canceled) {
 		s.Fatalf("launch %s: %v\n%s", command, cause, s.screen)
 	}
-	var exit cli.Exit
-	if errors.As(err, &exit) && exit.Err != nil {
-		_, _ = io.WriteString(s.screen, exit.Error())
+	if err != nil {
+		_, _ = io.WriteString(s.screen, err.Error())
 	}
-	if exit.Code != code || (err == nil) != (code == 0) {
-		s.Fatalf("launch %s: %v, want exit %d\n%s%s", command, err, code, s.log, s.screen)
+	if got != code {
+		s.Fatalf("launch %s: exit %d, want %d\n%s%s", command, got, code, s.log, s.screen)
 	}
 	for _, text := range says {
 		if !strings.Contains(out.String()+s.screen.String(), text) {

@@ -4,7 +4,6 @@ package rbac
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"net"
 	"net/http"
@@ -21,11 +20,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/captf/captf-runner/cmd/captf/launchtest"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/transcript"
 	_ "github.com/captf/captf-runner/internal/test/webtest" // for parallel tests with servers
-	"github.com/captf/captf-runner/runner/launch/cli"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -55,18 +54,16 @@ func (p *person) start(t *testing.T, flags ...string) {
 	t.Helper()
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "main.tf.json"), []byte("{}"), 0o600))
-	c := cli.New(cli.Env{
+	env := launchtest.Env{
 		Name: func() string { return "captf" }, In: strings.NewReader("stop\n"), Out: &p.screen, Err: &p.screen, Terminal: true, Interrupts: p.interrupts,
 		Connect: func() (kubernetes.Interface, string, error) { return p.own, p.namespace, nil },
 		Kind:    func(string) (naming.Kind, bool) { return naming.Cluster, true },
 		Poll:    10 * time.Millisecond,
-	})
-	c.SetArgs(append([]string{"apply", "tc/prod", "--image", "module", "-f", dir, "--auto-approve"}, flags...))
-	c.SilenceErrors, c.SilenceUsage = true, true
+	}
+	args := append([]string{"apply", "tc/prod", "--image", "module", "-f", dir, "--auto-approve"}, flags...)
 	go func() {
-		var exit cli.Exit
-		errors.As(c.ExecuteContext(context.WithoutCancel(t.Context())), &exit)
-		p.code <- exit.Code
+		code, _ := launchtest.Run(context.WithoutCancel(t.Context()), env, args)
+		p.code <- code
 	}()
 }
 

@@ -34,6 +34,9 @@ func TestUsers(t *testing.T) {
 	save(t, "users", text)
 }
 
+// planKey is also in TestReleasedHash.
+const planKey = "0123456789abcdef0123456789abcdef"
+
 func TestHashes(t *testing.T) {
 	s := newShell(t)
 	terraform := func(args ...string) []byte {
