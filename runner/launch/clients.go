@@ -18,7 +18,7 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
-	"github.com/captf/captf-runner/runner/launch/internal/jobspec"
+	"github.com/captf/captf-runner/internal/kube/jobspec"
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
 	"github.com/captf/captf-runner/runner/launch/internal/vars"
 	"github.com/captf/captf-runner/runner/lease"

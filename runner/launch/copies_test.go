@@ -14,9 +14,9 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/internal/stored/original"
+	"github.com/captf/captf-runner/internal/stored/rootstore"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
-	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

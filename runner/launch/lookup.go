@@ -9,8 +9,8 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/kube/jobspec"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
-	"github.com/captf/captf-runner/runner/launch/internal/jobspec"
 )
 
 // lookupLifetime is how long a launcher caches its own user name, and whether the namespace has a LimitRange.

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/kube/paged"
-	"github.com/captf/captf-runner/runner/launch/internal/label"
+	"github.com/captf/captf-runner/internal/stored/label"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

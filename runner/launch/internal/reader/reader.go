@@ -16,7 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
+	"github.com/captf/captf-runner/internal/stored/rootstore"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

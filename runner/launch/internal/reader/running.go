@@ -9,7 +9,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
-	"github.com/captf/captf-runner/runner/launch/internal/label"
+	"github.com/captf/captf-runner/internal/stored/label"
 )
 
 // FinishedAt returns when a Job completed or failed, or when its runner ended if only sidecars kept it running. It

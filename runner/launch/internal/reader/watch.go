@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
-	"github.com/captf/captf-runner/runner/launch/internal/label"
+	"github.com/captf/captf-runner/internal/stored/label"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

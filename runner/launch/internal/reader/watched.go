@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
-	"github.com/captf/captf-runner/runner/launch/internal/label"
+	"github.com/captf/captf-runner/internal/stored/label"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

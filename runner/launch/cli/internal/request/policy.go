@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/stored/rootstore"
 	"github.com/captf/captf-runner/runner/launch"
-	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 )
 
 // noPolicy is the value of --policy that drops the policy of the last apply. No Job gets this word.

@@ -16,8 +16,8 @@ import (
 	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/history/store"
-	"github.com/captf/captf-runner/runner/launch/internal/label"
-	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
+	"github.com/captf/captf-runner/internal/stored/label"
+	"github.com/captf/captf-runner/internal/stored/rootstore"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

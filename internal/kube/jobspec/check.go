@@ -13,7 +13,7 @@ import (
 	metav1validation "k8s.io/apimachinery/pkg/apis/meta/v1/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"github.com/captf/captf-runner/runner/launch/internal/label"
+	"github.com/captf/captf-runner/internal/stored/label"
 )
 
 // checkFixed compares a changed Job with its earlier version. It returns an error if they differ in something that the
