@@ -36,7 +36,7 @@ func TestEveryCommandHasExamplesThatParse(t *testing.T) {
 			wantParses(t, line)
 		}
 		if strings.Contains(help, "Other flags:") {
-			t.Errorf("%s has a flag that is in no group of runner/launch/cli/help.go", c.CommandPath())
+			t.Errorf("%s has a flag that is in no group of cmd/captf/internal/launchcmd/help.go", c.CommandPath())
 		}
 		for _, sub := range c.Commands() {
 			check(sub)

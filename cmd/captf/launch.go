@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/pflag"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
-	"github.com/captf/captf-runner/runner/launch/cli"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -19,7 +19,7 @@ import (
 // launch gets the signals on a channel instead, because it may ask whether to stop the Job.
 func (a *app) newLaunchCommand() *cobra.Command {
 	interrupts := make(chan os.Signal, 4)
-	c := cli.New(cli.Env{
+	c := launchcmd.New(launchcmd.Env{
 		Name: func() string { return a.programs().captf }, In: a.streams.In, Out: a.streams.Out, Err: a.streams.ErrOut,
 		// Test only standard input, so that a destroy still asks when its output is piped, as with 2>&1 | tee.
 		Terminal:   cmdline.Keyboard(a.streams.In),
@@ -42,7 +42,7 @@ func (a *app) newLaunchCommand() *cobra.Command {
 // launchFlags returns the flags of an operation of captf launch. It is a relaunch.FlagsOf. It builds a launch command
 // without a parent, so the set has none of the program's global flags, such as --server.
 func launchFlags(op naming.Op) *pflag.FlagSet {
-	for _, c := range cli.New(cli.Env{}).Commands() {
+	for _, c := range launchcmd.New(launchcmd.Env{}).Commands() {
 		if c.Name() == string(op) {
 			return c.Flags()
 		}

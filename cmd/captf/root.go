@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd"
 	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/text/table"
-	"github.com/captf/captf-runner/runner/launch/cli"
 )
 
 // app is what all commands share.
@@ -108,7 +108,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 		root.SetArgs(append([]string{}, args...)) // never pass nil, for which cobra would use os.Args
 		c, err = root.ExecuteContextC(ctx)
 	}
-	if launched, ok := errors.AsType[cli.Exit](err); ok {
+	if launched, ok := errors.AsType[launchcmd.Exit](err); ok {
 		err = cmdline.Exit(launched)
 	}
 	return cmdline.Report(a.streams.ErrOut, c.CommandPath(), c.UseLine(), err, withAdvice)

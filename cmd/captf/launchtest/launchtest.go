@@ -8,21 +8,21 @@ import (
 	"context"
 	"errors"
 
-	"github.com/captf/captf-runner/runner/launch/cli"
+	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd"
 	"github.com/captf/captf-runner/runner/result"
 )
 
 // Env is what the command gets from its program.
-type Env = cli.Env
+type Env = launchcmd.Env
 
 // Run runs the command with the words after "captf launch". It returns the exit code, and the error that captf would
 // still print, if any.
 func Run(ctx context.Context, env Env, args []string) (int, error) {
-	c := cli.New(env)
+	c := launchcmd.New(env)
 	c.SetArgs(args)
 	c.SilenceErrors, c.SilenceUsage = true, true
 	err := c.ExecuteContext(ctx)
-	if exit, ok := errors.AsType[cli.Exit](err); ok {
+	if exit, ok := errors.AsType[launchcmd.Exit](err); ok {
 		return exit.Code, exit.Err
 	}
 	if err != nil {
