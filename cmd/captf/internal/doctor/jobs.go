@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/cli/next"
+	"github.com/captf/captf-runner/cmd/captf/internal/next"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/shell"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/cli/next"
-	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/cmd/captf/internal/next"
+	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/shell"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/cli/next"
+	"github.com/captf/captf-runner/cmd/captf/internal/next"
 	"github.com/captf/captf-runner/internal/text/table"
 )
 

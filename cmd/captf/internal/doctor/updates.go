@@ -3,7 +3,7 @@ package doctor
 import (
 	"slices"
 
-	"github.com/captf/captf-runner/internal/cli/next"
+	"github.com/captf/captf-runner/cmd/captf/internal/next"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/launch"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
 )
 
 // role says which commands take a key, among those that have its flag.

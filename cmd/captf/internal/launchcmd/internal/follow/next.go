@@ -6,7 +6,7 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/request"
 	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/successor"
-	"github.com/captf/captf-runner/internal/cli/next"
+	"github.com/captf/captf-runner/cmd/captf/internal/next"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"

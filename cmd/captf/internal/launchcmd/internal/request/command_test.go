@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
-	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/files/folder"
+	"github.com/captf/captf-runner/cmd/captf/internal/folder"
 	"github.com/captf/captf-runner/internal/test/gittest"
 )
 

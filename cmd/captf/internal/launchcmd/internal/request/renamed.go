@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
 	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/runner/naming"
 )

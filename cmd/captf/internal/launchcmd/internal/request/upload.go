@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/folder"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
-	"github.com/captf/captf-runner/internal/files/folder"
 	"github.com/captf/captf-runner/internal/files/root"
 	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/internal/options/passenv"

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/files/folder"
+	"github.com/captf/captf-runner/cmd/captf/internal/folder"
 	"github.com/captf/captf-runner/internal/stored/provenance"
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/gittest"

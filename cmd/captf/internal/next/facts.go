@@ -15,7 +15,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"

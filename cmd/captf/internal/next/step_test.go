@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
