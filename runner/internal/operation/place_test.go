@@ -11,10 +11,10 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/captf/captf-runner/internal/plan"
 	"github.com/captf/captf-runner/internal/runtime"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/internal/placement"
+	"github.com/captf/captf-runner/runner/internal/plan"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"

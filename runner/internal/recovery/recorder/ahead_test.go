@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/captf/captf-runner/internal/plan"
+	"github.com/captf/captf-runner/runner/internal/plan"
 	"github.com/captf/captf-runner/runner/internal/step"
 )
 
