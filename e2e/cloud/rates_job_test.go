@@ -38,9 +38,9 @@ const trialsPerSeed = 24
 
 // jobRow is one way to run the Job of deploy/examples/apply.yaml.
 type jobRow struct {
-	name, root  string
-	day, trials int
-	share       float64 // that has to finish
+	name, root string
+	day        int
+	published  harness.Rate // the row has as many trials as this figure
 	// rights are those of the Job's account in the whole cluster, beside the shipped Role.
 	rights []rbacv1.PolicyRule
 	flags  []string
@@ -53,12 +53,12 @@ func everythingIn(groups ...string) []rbacv1.PolicyRule {
 var configMaps = []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"*"}}}
 
 var jobRows = []jobRow{
-	{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 68.0 / 72, everythingIn("*"), nil},
-	{"without-crds", "bootstrap", 1, 3 * trialsPerSeed, 68.0 / 72, everythingIn("", rbacv1.GroupName), nil},
-	{"adopting", "bootstrap", 1, trialsPerSeed, 68.0 / 72, everythingIn("*"), []string{"--adopt-by-name"}},
-	{"tenants", "tenants", 1, 20, 0.9, configMaps, nil},
-	{"installs", "charts", 1, 10, 0.9, everythingIn("*"), nil},
-	{"upgrades", "charts", 2, 6, 0.8, everythingIn("*"), nil},
+	{"bootstrap", "bootstrap", 1, harness.Rate{Finished: 72, Of: 72, AtLeast: 68}, everythingIn("*"), nil},
+	{"without-crds", "bootstrap", 1, harness.Rate{Finished: 72, Of: 72, AtLeast: 68}, everythingIn("", rbacv1.GroupName), nil},
+	{"adopting", "bootstrap", 1, harness.Rate{Finished: 24, Of: 24, AtLeast: 23}, everythingIn("*"), []string{"--adopt-by-name"}},
+	{"tenants", "tenants", 1, harness.Rate{Finished: 20, Of: 20, AtLeast: 18}, configMaps, nil},
+	{"installs", "charts", 1, harness.Rate{Finished: 10, Of: 10, AtLeast: 9}, everythingIn("*"), nil},
+	{"upgrades", "charts", 2, harness.Rate{Finished: 6, Of: 6, AtLeast: 5}, everythingIn("*"), nil},
 }
 
 func jobRates(t *testing.T) {
@@ -73,16 +73,14 @@ func (row jobRow) run(t *testing.T) {
 	var board scoreboard
 	t.Cleanup(func() {
 		board.log(t)
-		if finished, trials := board.total(syscall.SIGKILL); trials == row.trials && float64(finished) < row.share*float64(trials) {
-			t.Errorf("%d of %d finished with no person, want at least %.0f %%", finished, trials, 100*row.share)
-		}
+		board.want(t, row.name, syscall.SIGKILL, row.published, row.published.Of)
 	})
 	want := map[string]undisturbed{}
 	for _, runtime := range runtimes {
 		want[runtime] = row.newSite(t, runtime).measure(t)
 		t.Logf("%s takes %s, and leaves %d objects", runtime, want[runtime].took, len(want[runtime].objects))
 	}
-	for i := range row.trials {
+	for i := range row.published.Of {
 		t.Run(fmt.Sprintf("%02d", i), func(t *testing.T) {
 			random, runtime := rand.New(rand.NewPCG(uint64(88+i/trialsPerSeed), uint64(i%trialsPerSeed))), runtimes[i%2]
 			s := row.newSite(t, runtime)

@@ -18,12 +18,8 @@ import (
 	"github.com/captf/captf-runner/internal/state/address"
 )
 
-const (
-	// notice is the time between SIGTERM and SIGKILL that GKE gives the pods of a spot node, whatever they ask for.
-	notice = 15 * time.Second
-	// maxAskingEvictions is how many of the evictions may need a person.
-	maxAskingEvictions = 2
-)
+// notice is the time between SIGTERM and SIGKILL that GKE gives the pods of a spot node, whatever they ask for.
+const notice = 15 * time.Second
 
 // liveWorld is what a stack of testdata/rates manages, as seen without the runner.
 type liveWorld interface {
@@ -47,28 +43,44 @@ type liveStack struct {
 	worlds func(*testing.T) func(*testing.T, *site) liveWorld
 }
 
+// liveRow has the stacks whose trials are published as one rate for each signal.
+type liveRow struct {
+	name             string
+	evictions, kills harness.Rate
+	stacks           []liveStack
+}
+
 // A trial costs four times as much with the aws provider as with the others, so its stack has fewer trials.
-var liveStacks = []liveStack{
-	{"databases", 8, 4, true, func(*testing.T) func(*testing.T, *site) liveWorld { return startDatabases }},
-	{"release", 16, 8, false, func(*testing.T) func(*testing.T, *site) liveWorld { return startRelease }},
-	{"rollout", 8, 4, true, func(*testing.T) func(*testing.T, *site) liveWorld { return startRollout }},
-	{"credentials", 16, 9, false, shareServices},
+var liveRows = []liveRow{
+	{"slow changes", harness.Rate{Finished: 32, Of: 32, AtLeast: 30}, harness.Rate{Finished: 16, Of: 16}, []liveStack{
+		{"databases", 8, 4, true, func(*testing.T) func(*testing.T, *site) liveWorld { return startDatabases }},
+		{"release", 16, 8, false, func(*testing.T) func(*testing.T, *site) liveWorld { return startRelease }},
+		{"rollout", 8, 4, true, func(*testing.T) func(*testing.T, *site) liveWorld { return startRollout }},
+	}},
+	{"credentials", harness.Rate{Finished: 15, Of: 16}, harness.Rate{Finished: 7, Of: 9}, []liveStack{
+		{"credentials", 16, 9, false, shareServices},
+	}},
 }
 
 // liveRates runs all trials at once, because they mostly sleep.
 func liveRates(t *testing.T) {
-	var board scoreboard
 	var stacks sync.WaitGroup
+	defer stacks.Wait()
 	starting := make(chan struct{}, runtime.NumCPU())
-	for _, stack := range liveStacks {
-		stacks.Go(func() {
-			t.Run(stack.name, (&liveSeries{liveStack: stack, board: &board, starting: starting, measured: make(chan struct{})}).run)
+	for _, row := range liveRows {
+		var board scoreboard
+		var evictions, kills int
+		for _, stack := range row.stacks {
+			evictions, kills = evictions+stack.evictions, kills+stack.kills
+			stacks.Go(func() {
+				t.Run(stack.name, (&liveSeries{liveStack: stack, board: &board, starting: starting, measured: make(chan struct{})}).run)
+			})
+		}
+		t.Cleanup(func() {
+			board.log(t)
+			board.want(t, row.name, syscall.SIGTERM, row.evictions, evictions)
+			board.want(t, row.name, syscall.SIGKILL, row.kills, kills)
 		})
-	}
-	stacks.Wait()
-	board.log(t)
-	if finished, trials := board.total(syscall.SIGTERM); trials-finished > maxAskingEvictions {
-		t.Errorf("%d of %d evictions need a person, want at most %d", trials-finished, trials, maxAskingEvictions)
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"text/tabwriter"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
 )
 
 // ending is what has become of an interrupted apply after its command was repeated.
@@ -69,6 +71,13 @@ func (b *scoreboard) total(signal syscall.Signal) (finished, trials int) {
 		}
 	}
 	return finished, trials
+}
+
+// want holds the planned trials with a signal to the floor of their published rate.
+func (b *scoreboard) want(t *testing.T, row string, signal syscall.Signal, published harness.Rate, planned int) {
+	t.Helper()
+	finished, ran := b.total(signal)
+	published.Want(t, fmt.Sprint(row, ", ", signal), finished, ran, planned)
 }
 
 func (b *scoreboard) log(t *testing.T) {

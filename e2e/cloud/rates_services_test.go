@@ -32,31 +32,42 @@ func serviceRates(t *testing.T) {
 	servers := startServices(t)
 	for _, row := range []struct {
 		root string
+		// byDefault is the published rate with default flags. If it is 0, those trials check only that nothing ends wrong.
+		byDefault harness.Rate
+		// defaultTrials is more than serviceTrials where so few would give a floor of 0.
+		defaultTrials int
 		// takesFlags is false for a root with a token and a CA, which --on-unknown=continue is known to make twice.
 		takesFlags bool
-	}{{"postgresql", true}, {"policies", true}, {"mounts", false}} {
+	}{
+		{"postgresql", harness.Rate{Finished: 3, Of: 6}, 8, true},
+		{"policies", harness.Rate{Finished: 0, Of: 6}, serviceTrials, true},
+		{"mounts", harness.Rate{Finished: 0, Of: 6}, serviceTrials, false},
+	} {
 		t.Run(row.root, func(t *testing.T) {
 			var byDefault, withFlags, ofBare scoreboard
 			t.Cleanup(func() {
 				byDefault.log(t)
 				withFlags.log(t)
 				ofBare.log(t)
-				finished, trials := withFlags.total(syscall.SIGKILL)
-				bare, _ := ofBare.total(syscall.SIGKILL)
-				if want := max(serviceTrials*5/6, bare); trials == serviceTrials && finished < want {
-					t.Errorf("%d of %d finished with no person, want at least %d", finished, trials, want)
+				byDefault.want(t, row.root, syscall.SIGKILL, row.byDefault, row.defaultTrials)
+				if row.takesFlags { // with them, the runner must also do no worse than the bare runtime
+					bare, _ := ofBare.total(syscall.SIGKILL)
+					withFlags.want(t, row.root+", with flags", syscall.SIGKILL, harness.Rate{Finished: 6, Of: 6, AtLeast: max(5, bare)}, serviceTrials)
 				}
 			})
 			series := map[string]serviceSeries{}
 			for _, runtime := range runtimes {
 				series[runtime] = measureService(t, servers, runtime, row.root)
 			}
-			for i := range serviceTrials {
+			for i := range row.defaultTrials {
 				r := series[runtimes[i%2]]
 				moments := func() *rand.Rand { return rand.New(rand.NewPCG(95, uint64(i))) }
 				t.Run(fmt.Sprintf("default-%02d", i), func(t *testing.T) {
 					r.killJob(t, moments()).judge(t, func(v verdict) { byDefault.add(row.root, syscall.SIGKILL, v) })
 				})
+				if i >= serviceTrials {
+					continue
+				}
 				if row.takesFlags {
 					t.Run(fmt.Sprintf("flags-%02d", i), func(t *testing.T) {
 						r.killJob(t, moments(), ownService...).judge(t, func(v verdict) { withFlags.add(row.root+", with flags", syscall.SIGKILL, v) })

@@ -62,11 +62,12 @@ func TestTortureRates(t *testing.T) {
 
 // quickRates evicts 40 applies whose steps are short, and kills 40.
 func quickRates(t *testing.T) {
+	const perSignal = 40
 	r := &rates{want: map[string]*[2]undisturbed{}, random: rand.New(rand.NewPCG(40, 40))}
 	if !t.Run("undisturbed", r.measure) {
 		return
 	}
-	for i := range 40 {
+	for i := range perSignal { // half of the sites get each signal, on both days
 		first := trial{
 			signal:  []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL}[i%2],
 			stack:   []string{"network", "workloads", "application", "workloads"}[i/2%4], // as many on AWS as on Kubernetes
@@ -88,12 +89,8 @@ func quickRates(t *testing.T) {
 		})
 	}
 	r.board.log(t)
-	for signal, share := range map[syscall.Signal]float64{syscall.SIGTERM: 1, syscall.SIGKILL: 0.75} {
-		finished, trials := r.board.total(signal)
-		if float64(finished) < share*float64(trials) {
-			t.Errorf("%s: %d of %d finished with no person, want at least %.0f %%", signal, finished, trials, 100*share)
-		}
-	}
+	r.board.want(t, "quick", syscall.SIGTERM, harness.Rate{Finished: 40, Of: 40, AtLeast: perSignal}, perSignal) // every eviction must finish
+	r.board.want(t, "quick", syscall.SIGKILL, harness.Rate{Finished: 37, Of: 40}, perSignal)
 }
 
 func (r *rates) measure(t *testing.T) {
@@ -189,6 +186,9 @@ func (r *rates) interrupt(t *testing.T, s *slowSite, trial trial) (finished bool
 	t.Logf("%s, %s, %s, %s after %s", trial.stack, days[trial.day], trial.runtime, trial.signal, moment)
 	again := s.retryOf(t, flags, approved, func() int { return int(s.writes.Load()) })
 	again.wantUndisturbed = func() {
+		if s.cloud != nil { // moto's default VPC and subnets are foreign objects of the same types as ours
+			s.wantForeignKept(t, s.world(t), s.stored(t))
+		}
 		s.wantEmptyPlan(t, days[trial.day])
 		if diff := cmp.Diff(want.objects, s.objects()); diff != "" {
 			t.Errorf("objects (-undisturbed +resumed):\n%s", diff)

@@ -18,6 +18,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -72,8 +73,9 @@ const latency = 300 * time.Millisecond
 
 // subject is a command whose rate is measured.
 type subject struct {
-	name       string
-	mustFinish int // of its 24 kills
+	name string
+	// kills is the published rate after a kill. Evictions need no floor, because each of them must finish.
+	kills harness.Rate
 	// aims puts each signal at the start of a random change, plus up to twice the time that a change takes. Otherwise
 	// it comes at any moment from the start of the first change to the start of the last, plus the same.
 	aims           bool
@@ -91,10 +93,10 @@ func ofTerragrunt(c subject) subject {
 }
 
 var subjects = []subject{
-	ofTerragrunt(subject{name: "anytime", mustFinish: 20}),
-	ofTerragrunt(subject{name: "aimed", aims: true}),
+	ofTerragrunt(subject{name: "anytime", kills: harness.Rate{Finished: 21, Of: 24}}),
+	ofTerragrunt(subject{name: "aimed", aims: true, kills: harness.Rate{Finished: 17, Of: 24}}),
 	{
-		name: "script", aims: true,
+		name: "script", aims: true, kills: harness.Rate{Finished: 20, Of: 24},
 		repo:  func(trial int) map[string]string { return scriptRepo(backendOf(trial), clusterUnit) },
 		apply: func(trial int) string { return opening(backendOf(trial)) + planAndApply },
 		destroy: func(trial int) string {
@@ -185,6 +187,9 @@ func (s *site) answerTruthfully(asked *pod) {
 	}
 }
 
+// killTrials is how many of the trials are kills, each on three days. The others are evictions.
+const killTrials = 8
+
 // TestRates disturbs each command at random moments, lets the next pod repeat it with wrap's defaults, answers its
 // questions, and compares the objects with those of the bare, undisturbed command.
 func TestRates(t *testing.T) {
@@ -223,20 +228,19 @@ func TestRates(t *testing.T) {
 			}
 			t.Cleanup(func() {
 				t.Logf("%s: %v", c.name, endings)
-				if endings["killed, finished"]+endings["killed, asked"] == 24 && endings["killed, finished"] < c.mustFinish {
-					t.Errorf("want %d of 24 kills finished", c.mustFinish)
-				}
+				finished := endings["killed, finished"]
+				c.kills.Want(t, c.name+", killed", finished, finished+endings["killed, asked"]+endings["killed, wrong"], 3*killTrials)
 			})
 			// Each trial takes a site through the three days, and disturbs each of them. A day that ends before its
 			// signal is tried again, on a new site.
 			for trial := range 12 {
-				if trial >= 8 && !c.aims {
+				if trial >= killTrials && !c.aims {
 					break // the aimed evictions are the harder ones
 				}
 				t.Run(fmt.Sprint(trial), func(t *testing.T) {
 					t.Parallel()
 					signal, how := syscall.SIGKILL, "killed"
-					if trial >= 8 {
+					if trial >= killTrials {
 						signal, how = syscall.SIGTERM, "evicted"
 					}
 					random, runtime := rand.New(rand.NewPCG(123, uint64(trial))), tools.Runtimes(t)[trial%2]
