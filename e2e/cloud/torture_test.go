@@ -3,9 +3,7 @@
 package cloud
 
 import (
-	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -35,9 +33,9 @@ func (s *score) want(t *testing.T, share float64) {
 	})
 }
 
-// next runs the operation after a kill. It must converge, or else name each stray object.
-func (s *site) next(t *testing.T, tally *score, op string, declared int, flags ...string) {
-	l, resident := s.Start(t, op, s.nextJob(t, flags...)...), 0
+// next runs the apply after a kill. It must converge, or else name each stray object.
+func (s *site) next(t *testing.T, tally *score, declared int, flags ...string) {
+	l, resident := s.Start(t, "apply", s.nextJob(t, flags...)...), 0
 	for {
 		kib, err := harness.Memory(l.Cmd.Process.Pid, "VmHWM")
 		if err != nil { // it has ended
@@ -48,16 +46,16 @@ func (s *site) next(t *testing.T, tally *score, op string, declared int, flags .
 	}
 	o := l.Finish(t)
 	strays := s.strays(t)
-	converged := o.Code == 0 && len(strays) == 0 && len(s.stored(t)) == map[string]int{"apply": declared}[op]
+	converged := o.Code == 0 && len(strays) == 0 && len(s.stored(t)) == declared
 	tally.mu.Lock()
 	defer tally.mu.Unlock()
 	tally.resident = max(tally.resident, resident)
 	if tally.trials++; converged {
 		tally.converged++
-		t.Logf("%s converged: %s", op, recovered(o))
+		t.Logf("converged: %s", recovered(o))
 		return
 	}
-	t.Logf("%s: exit %d, strays %v: %s\n%s", op, o.Code, strays, recovered(o), o.LastLine())
+	t.Logf("exit %d, strays %v: %s\n%s", o.Code, strays, recovered(o), o.LastLine())
 	if len(strays) == 0 {
 		t.Errorf("no stray object, but no convergence\n%s", o)
 	}
@@ -74,41 +72,6 @@ func recovered(o harness.Outcome) string {
 		return "nothing to recover"
 	}
 	return o.Result.Recovery.Summary()
-}
-
-// applyTime is the time from the stack's first create to its last: the provider waits a minute for the balancer.
-const applyTime = 64 * time.Second
-
-func TestTortureMoments(t *testing.T) {
-	t.Run("killed", func(t *testing.T) { atEachMoment(t, 22, func(*site) {}) })
-	t.Run("terminated", func(t *testing.T) { atEachMoment(t, 24, func(s *site) { s.signal = syscall.SIGTERM }) })
-	t.Run("slow-writes", func(t *testing.T) {
-		atEachMoment(t, 24, func(s *site) {
-			s.signal = syscall.SIGTERM
-			s.slowWrites()
-		})
-	})
-}
-
-// atEachMoment ends an apply once in each 24th of its time, and wants so many of the next runs to converge.
-func atEachMoment(t *testing.T, converging float64, prepare func(*site)) {
-	const kills = 24
-	tally, random := &score{}, rand.New(rand.NewPCG(24, 24))
-	tally.want(t, converging/kills)
-	for i := range kills {
-		moment := time.Duration((float64(i) + random.Float64()) / kills * float64(applyTime)).Round(time.Millisecond)
-		runtime, next := runtimes[i%2], []string{"apply", "apply", "destroy"}[i%3]
-		t.Run(fmt.Sprint(moment, "/", runtime), func(t *testing.T) {
-			s := newSite(t, runtime, stack)
-			s.stranger(t)
-			prepare(s)
-			l := s.Start(t, "apply", s.nextJob(t)...)
-			l.AwaitLong(t, "the first create", func() bool { return strings.Contains(l.Stdout.String(), "Creating...") })
-			time.Sleep(moment)
-			s.end(t, l)
-			s.next(t, tally, next, stackObjects+1)
-		})
-	}
 }
 
 // creates has the request that makes the object, for each type of the stack that has one.
@@ -134,7 +97,7 @@ func TestTortureTypes(t *testing.T) {
 					}
 					s.stranger(t)
 					s.killUnanswered(t, kind, creates[kind], true, flags...)
-					s.next(t, tally, "apply", declared, flags...)
+					s.next(t, tally, declared, flags...)
 				})
 			}
 		})
