@@ -33,13 +33,15 @@ var schema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 	{Type: "check", LabelNames: []string{"name"}},
 }}
 
+// WorkspaceName matches an expression that reads the name of the selected workspace.
+var WorkspaceName = lazyregexp.New(`\b(terraform|tofu)\.workspace\b`)
+
 var (
-	seesName      = lazyregexp.New(`\bpath\.cwd\b|\babspath\(`)
-	seesWorkspace = lazyregexp.New(`\b(terraform|tofu)\.workspace\b`)
-	runsProgram   = lazyregexp.New(`\blocal-exec\b|\bdata\s+"?external\b|"external"\s*:\s*[{\[]|"shell_script"|\blocal_command\b|\bpostrender\b`)
-	onlySleeps    = lazyregexp.New(`"local-exec"\s*\{\s*command\s*=\s*"sleep \w+"\s*\}`) // a common way to wait, which reads no file
-	readsFile     = lazyregexp.New(`file\w*\(`)
-	silentRead    = lazyregexp.New(`\b(fileset|fileexists)\(|"archive_file"|\b(try|can)\(.*file\w*\(`)
+	seesName    = lazyregexp.New(`\bpath\.cwd\b|\babspath\(`)
+	runsProgram = lazyregexp.New(`\blocal-exec\b|\bdata\s+"?external\b|"external"\s*:\s*[{\[]|"shell_script"|\blocal_command\b|\bpostrender\b`)
+	onlySleeps  = lazyregexp.New(`"local-exec"\s*\{\s*command\s*=\s*"sleep \w+"\s*\}`) // a common way to wait, which reads no file
+	readsFile   = lazyregexp.New(`file\w*\(`)
+	silentRead  = lazyregexp.New(`\b(fileset|fileexists)\(|"archive_file"|\b(try|can)\(.*file\w*\(`)
 )
 
 func (w *walker) module(dir string) (*module, error) {
@@ -54,7 +56,7 @@ func (w *walker) module(dir string) (*module, error) {
 		if err != nil {
 			return nil, err
 		}
-		w.Workspace = w.Workspace || seesWorkspace().Match(src)
+		w.Workspace = w.Workspace || WorkspaceName().Match(src)
 		w.Name = w.Name || seesName().Match(src)
 		w.Programs = w.Programs || runsProgram().Match(onlySleeps().ReplaceAll(src, nil))
 		body := parse(src, path)

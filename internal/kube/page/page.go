@@ -1,49 +1,58 @@
-// Package page lists Secrets page by page.
+// Package page reads a list of the API server page by page. It does not use the pager of client-go, because the packages
+// that read a state must not link client-go.
 package page
 
 import (
 	"context"
+	"iter"
 
-	"github.com/cenkalti/backoff/v4"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 )
 
+// How many objects a page has.
 const (
-	size = 8 // Secrets per page, of up to 1 MiB each
-	// tries is how often a list is started from its first page. It has to start again if its continue token has
-	// expired.
-	tries = 4
+	Small = 500 // for Jobs, Leases and metadata
+	Large = 32  // for Secrets, of up to 1 MiB each
 )
 
-// Lister lists the Secrets of one namespace.
-type Lister interface {
-	List(ctx context.Context, opts metav1.ListOptions) (*corev1.SecretList, error)
+// List is one page, such as a [k8s.io/api/core/v1.SecretList].
+type List interface {
+	runtime.Object
+	GetContinue() string
 }
 
-// Secrets returns the Secrets that match selector, read from etcd and not from a cache. It reads no further page once
-// it has more than limit Secrets. It returns the API server's errors unwrapped.
-func Secrets(ctx context.Context, from Lister, selector string, limit int) (found []corev1.Secret, err error) {
-	try := func() error {
-		found = nil
+// Func is the method List of a client.
+type Func[L List] = func(context.Context, metav1.ListOptions) (L, error)
+
+// pages yields the pages with the objects that match a label selector, and ends after an error.
+func pages[L List](ctx context.Context, list Func[L], selector string, size int64) iter.Seq2[L, error] {
+	return func(yield func(L, error) bool) {
 		// Without a resourceVersion the server reads from etcd and not from its cache.
 		opts := metav1.ListOptions{LabelSelector: selector, Limit: size}
 		for {
-			page, err := from.List(ctx, opts)
-			switch {
-			case apierrors.IsResourceExpired(err):
-				return err
-			case err != nil:
-				return backoff.Permanent(err)
+			page, err := list(ctx, opts)
+			if !yield(page, err) || err != nil || page.GetContinue() == "" {
+				return
 			}
-			found = append(found, page.Items...)
-			if opts.Continue = page.Continue; opts.Continue == "" || len(found) > limit {
-				return nil
-			}
+			opts.Continue = page.GetContinue()
 		}
 	}
-	// Retry without a pause: the continue token of a new list is valid for minutes.
-	err = backoff.Retry(try, backoff.WithContext(backoff.WithMaxRetries(&backoff.ZeroBackOff{}, tries-1), ctx))
-	return found, err
+}
+
+// Each calls visit for each object that matches a label selector. It holds one page of this size at a time.
+func Each[L List, Item runtime.Object](ctx context.Context, list Func[L], selector string, size int64, visit func(Item)) error {
+	for page, err := range pages(ctx, list, selector, size) {
+		if err == nil {
+			err = meta.EachListItem(page, func(item runtime.Object) error {
+				visit(item.(Item))
+				return nil
+			})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

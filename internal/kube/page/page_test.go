@@ -80,3 +80,19 @@ func TestSecrets(t *testing.T) {
 		})
 	}
 }
+
+func TestEach(t *testing.T) {
+	failure := errors.New("connection refused")
+	for want, b := range map[int]book{6: {pages: 3}, 4: {pages: 3, err: failure}} {
+		visited := 0
+		err := Each(t.Context(), b.List, "a=b", 2, func(s *corev1.Secret) {
+			if s.Name != fmt.Sprint(visited) {
+				t.Errorf("Secret %d is %s", visited, s.Name)
+			}
+			visited++
+		})
+		if visited != want || err != b.err {
+			t.Errorf("%d Secrets and the error %v, want %d and %v", visited, err, want, b.err)
+		}
+	}
+}

@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 
-	"github.com/captf/captf-runner/internal/kube/paged"
+	"github.com/captf/captf-runner/internal/kube/page"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -113,7 +113,7 @@ const managed = naming.LabelManaged + "=true"
 const onlyMetadata = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
 
 func (n Namespace) addSecrets(ctx context.Context, found map[string]*Entry) error {
-	err := paged.Each(ctx, n.listSecrets, managed, func(s *metav1.PartialObjectMetadata) { addSecret(found, *s) })
+	err := page.Each(ctx, n.listSecrets, managed, page.Small, func(s *metav1.PartialObjectMetadata) { addSecret(found, *s) })
 	if err != nil {
 		return fmt.Errorf("list secrets: %w", err)
 	}
@@ -159,7 +159,7 @@ func addSecret(found map[string]*Entry, s metav1.PartialObjectMetadata) {
 }
 
 func (n Namespace) addLeases(ctx context.Context, found map[string]*Entry) error {
-	err := paged.Each(ctx, n.Client.CoordinationV1().Leases(n.Name).List, managed, func(l *coordinationv1.Lease) { addLease(found, l) })
+	err := page.Each(ctx, n.Client.CoordinationV1().Leases(n.Name).List, managed, page.Small, func(l *coordinationv1.Lease) { addLease(found, l) })
 	if err != nil {
 		return fmt.Errorf("list leases: %w", err)
 	}

@@ -11,7 +11,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/kube/paged"
+	"github.com/captf/captf-runner/internal/kube/page"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
@@ -61,7 +61,7 @@ func (n Namespace) stacks(ctx context.Context, selector string) ([]*Stack, error
 			stackOf(recorded, secret.ObjectMeta).History = &secret.ObjectMeta
 		}
 	}
-	err = paged.Each(ctx, n.Client.BatchV1().Jobs(n.Name).List, selector+","+jobmark.Op, func(job *batchv1.Job) {
+	err = page.Each(ctx, n.Client.BatchV1().Jobs(n.Name).List, selector+","+jobmark.Op, page.Small, func(job *batchv1.Job) {
 		o := history.OwnerOf(job.ObjectMeta)
 		_, ours := naming.ParseJob(o, job.Name)
 		if ours {
@@ -139,7 +139,7 @@ func (n Namespace) FindStack(ctx context.Context, t Target) (*Stack, error) {
 // Secrets returns the metadata of the Secrets that match a label selector.
 func (n Namespace) Secrets(ctx context.Context, selector string) ([]metav1.PartialObjectMetadata, error) {
 	var all []metav1.PartialObjectMetadata
-	err := paged.Each(ctx, n.listSecrets, selector, func(secret *metav1.PartialObjectMetadata) {
+	err := page.Each(ctx, n.listSecrets, selector, page.Small, func(secret *metav1.PartialObjectMetadata) {
 		secret.ManagedFields = nil // large, and of no use here
 		all = append(all, *secret)
 	})

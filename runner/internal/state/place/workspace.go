@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/files/usage"
 	"github.com/captf/captf-runner/internal/state/barestate"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/internal/text/shell"
@@ -104,14 +105,12 @@ func (p *Place) checkListedWorkspace(ctx context.Context) error {
 	return err
 }
 
-var workspaceName = lazyregexp.New(`\b(terraform|tofu)\.workspace\b`)
-
 // GuardWorkspaceName blocks deletes and replacements in an apply if the user has selected another workspace, and the
 // configuration uses terraform.workspace. The run uses the workspace default, so without the guard it would replace the
 // resources that are named after the selected workspace, for example in a state that was moved from there. Call it
 // after init, which installs the modules.
 func (p *Place) GuardWorkspaceName(op *operation.Operation) {
-	if p.selection.workspace == "" || op.Op != naming.Apply || !op.Root.Mentions(workspaceName()) {
+	if p.selection.workspace == "" || op.Op != naming.Apply || !op.Root.Mentions(usage.WorkspaceName()) {
 		return
 	}
 	op.Approval.GuardDeletes = true

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/kube/paged"
+	"github.com/captf/captf-runner/internal/kube/page"
 	"github.com/captf/captf-runner/internal/stored/label"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -35,7 +35,7 @@ func (l Live) jobs(ctx context.Context, required ...string) ([]*batchv1.Job, err
 		return nil, err
 	}
 	var jobs []*batchv1.Job
-	err = paged.Each(ctx, l.clients.Jobs.List, selector, func(job *batchv1.Job) { jobs = append(jobs, job) })
+	err = page.Each(ctx, l.clients.Jobs.List, selector, page.Small, func(job *batchv1.Job) { jobs = append(jobs, job) })
 	if err != nil {
 		return nil, fmt.Errorf("list the jobs of %s: %w", l.object, err)
 	}

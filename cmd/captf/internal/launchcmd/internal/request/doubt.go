@@ -26,7 +26,7 @@ func (o *Object) judgeSource(in *inputs, last *launch.Record, now *state.Summary
 	if d.Op != naming.Apply && (d.Op != naming.Plan || d.Maintains()) {
 		return
 	}
-	facts := in.sourceFacts(last, reapplies(d))
+	facts := in.sourceFacts(last, d.Reapplies())
 	if d.Op == naming.Apply {
 		source := facts.Now.Source
 		source.Files = in.variableSources // the folder's own are in the record anyway

@@ -87,15 +87,12 @@ func recorded(r *launch.Record) inputs {
 // repeats reports whether a run takes the root module and the variables of the last apply.
 func repeats(d launch.Desired) bool { return d.Maintains() || d.UseApplied }
 
-// reapplies reports whether a run has --recorded.
-func reapplies(d launch.Desired) bool { return d.UseApplied && !d.Maintains() }
-
 // withDefaults fills in what the command line leaves out from record, the record of the last apply, which may be nil.
 // An operation on what was applied, such as a drift check or a destroy, takes everything. Without --recorded, a plan or
 // an apply takes only the image, the outputs, the credentials and the settings. The notes tell the user what was taken,
 // and what could not be.
 func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs, notes []string, err error) {
-	if reapplies(d) && (record == nil || record.Killed || record.Diverged) {
+	if d.Reapplies() && (record == nil || record.Killed || record.Diverged) {
 		return in, nil, cmdline.Usagef("--recorded: what the last apply had is not recorded, as after --target with other inputs: give the root and the variables instead")
 	}
 	var taken []string
@@ -238,7 +235,7 @@ func (in inputs) checkEphemeral(record *launch.Record, d launch.Desired) error {
 			return !declared
 		})
 	}
-	needsThem := reapplies(d) || (record.Unfinished && repeats(d) && d.Op != naming.Restore)
+	needsThem := d.Reapplies() || (record.Unfinished && repeats(d) && d.Op != naming.Restore)
 	if len(lacking) == 0 || !needsThem {
 		return nil
 	}
