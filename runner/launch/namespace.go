@@ -39,8 +39,8 @@ func (p *pass) probeNamespace(ctx context.Context) error {
 	return err
 }
 
-// mayLoseResources reports whether the pass is about to let an object be deleted only because its state is missing,
-// although an apply has started. The deletion of the namespace may have removed the state, and the resources may still
+// mayLoseResources reports whether the pass would skip the destroy of a deleted object because it finds no state,
+// although an apply has started. Deleting the namespace may have deleted that state, and the resources may still
 // exist.
 func (p *pass) mayLoseResources() bool {
 	action := p.report.Decision.Action
