@@ -35,6 +35,11 @@ func Encode(j Journal) []byte {
 	if j.Version, j.Runs = Version, slices.DeleteFunc(slices.Clone(j.Runs), Run.Empty); len(j.Runs) == 0 {
 		return nil
 	}
+	for i, run := range j.Runs {
+		if run.Passed {
+			j.Runs[i].Inputs, j.Runs[i].Files = "", ""
+		}
+	}
 	plain, _ := json.Marshal(j) // cannot fail for these types
 	if len(plain) <= maxPlain {
 		return plain
@@ -61,6 +66,9 @@ func Decode(data []byte) (j Journal, err error) {
 	}
 	if err != nil {
 		return Journal{}, fmt.Errorf("%w: %w", ErrUnreadable, err)
+	}
+	for i, run := range j.Runs {
+		j.Runs[i].Passed = run.Inputs == ""
 	}
 	return j, nil
 }
