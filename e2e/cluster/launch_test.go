@@ -4,7 +4,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -70,7 +69,6 @@ func (l *launcher) begin(t *testing.T, op string, more ...string) *launched {
 	env := launchtest.Env{
 		Name: func() string { return "captf" }, In: strings.NewReader("stop\n"), Out: &done.out, Err: &done.log, Terminal: true, Interrupts: l.interrupts,
 		Connect: func() (kubernetes.Interface, string, error) { return l.client, l.object.Namespace, nil },
-		Kind:    func(string) (naming.Kind, bool) { return naming.Cluster, true },
 		Poll:    500 * time.Millisecond,
 	}
 	if l.root != "" {

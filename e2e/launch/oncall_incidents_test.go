@@ -13,7 +13,6 @@ import (
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/stored/approval"
-	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -122,7 +121,7 @@ func isDeleting(s approval.Steps) bool { return s.Delete == approval.Begun }
 
 func (sh *shift) isCreating(at string) func() bool {
 	return func() bool {
-		j, err := launch.NewClients(sh.client, sh.object.Namespace).Journal(naming.Suffix(sh.object)).Read(sh.Context())
+		j, err := sh.journal(naming.Suffix(sh.object)).Read(sh.Context())
 		return err == nil && harness.RestsAt(j, at)
 	}
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/tools"
-	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -120,7 +119,7 @@ func TestPlainJobsPlanAndApproveAfterAKill(t *testing.T) {
 		s.plainJob(0, "recover") // it is harmless on a new stack
 		approved := "--expect-plan=" + hash.FindString(s.plainJob(0, "plan"))
 		s.loseNextPodAt(world+"/before-create-slow", func() bool {
-			j, err := launch.NewClients(s.client, s.object.Namespace).Journal(naming.Suffix(s.object)).Read(s.Context())
+			j, err := s.journal(naming.Suffix(s.object)).Read(s.Context())
 			return err == nil && harness.RestsAt(j, "probe_file.slow")
 		})
 		s.plainJob(-1, "apply", approved)

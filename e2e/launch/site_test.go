@@ -20,6 +20,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/captf/captf-runner/cmd/captf/launchtest"
+	"github.com/captf/captf-runner/internal/stored/history/store"
+	"github.com/captf/captf-runner/internal/stored/journal"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -106,6 +108,11 @@ func (s *site) check(err error) {
 
 func (s *site) write(name, text string) {
 	s.check(os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o600))
+}
+
+// journal returns the journal of the state with this suffix.
+func (s *site) journal(suffix string) *journal.Handle {
+	return store.Store{Secrets: s.client.CoreV1().Secrets(s.object.Namespace)}.Journal(suffix)
 }
 
 // inScript adds --auto-approve to the words after "captf launch", if they are an apply or a destroy without an approval.

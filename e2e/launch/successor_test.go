@@ -16,7 +16,6 @@ import (
 	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/internal/test/gittest"
 	"github.com/captf/captf-runner/internal/test/tools"
-	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -100,7 +99,7 @@ func TestSuccessorOfALostPodKeepsItsCommit(t *testing.T) {
 		s.env = append(s.env, trust, gitsource.EnvToken+"="+gittest.Token)
 		commit := repos.Commit("infra", map[string]string{"main.tf": strings.ReplaceAll(twoFiles, "WORLD", world)})
 		s.loseNextPodAt(filepath.Join(world, "before-create-slow"), func() bool {
-			j, err := launch.NewClients(s.client, s.object.Namespace).Journal(naming.Suffix(s.object)).Read(s.Context())
+			j, err := s.journal(naming.Suffix(s.object)).Read(s.Context())
 			if err != nil || !harness.RestsAt(j, "probe_file.slow") {
 				return false
 			}

@@ -57,7 +57,6 @@ func (p *person) start(t *testing.T, flags ...string) {
 	env := launchtest.Env{
 		Name: func() string { return "captf" }, In: strings.NewReader("stop\n"), Out: &p.screen, Err: &p.screen, Terminal: true, Interrupts: p.interrupts,
 		Connect: func() (kubernetes.Interface, string, error) { return p.own, p.namespace, nil },
-		Kind:    func(string) (naming.Kind, bool) { return naming.Cluster, true },
 		Poll:    10 * time.Millisecond,
 	}
 	args := append([]string{"apply", "tc/prod", "--image", "module", "-f", dir, "--auto-approve"}, flags...)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 
+	batchv1 "k8s.io/api/batch/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -62,8 +63,14 @@ func NewClients(c kubernetes.Interface, namespace string) Clients {
 	}
 }
 
-// Jobs is the part of client-go's JobInterface that this package uses: Get, List, Create, Patch and Delete.
-type Jobs interface{ reader.Jobs }
+// Jobs is the part of client-go's JobInterface that this package uses.
+type Jobs interface {
+	Get(ctx context.Context, name string, opts metav1.GetOptions) (*batchv1.Job, error)
+	List(ctx context.Context, opts metav1.ListOptions) (*batchv1.JobList, error)
+	Create(ctx context.Context, job *batchv1.Job, opts metav1.CreateOptions) (*batchv1.Job, error)
+	Patch(ctx context.Context, name string, pt types.PatchType, data []byte, opts metav1.PatchOptions, subresources ...string) (*batchv1.Job, error)
+	Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error
+}
 
 // Pods is the part of client-go's PodInterface that this package uses.
 type Pods interface {

@@ -48,6 +48,8 @@ type Run struct {
 	copyUID types.UID
 	// generation is that of the object when the Job was created, or 0 if the Job does not say.
 	generation int64
+	// request is the value of [AnnotationApplyNow] that has asked for an apply, or "".
+	request string
 	// settled is true if the history shows a successful restore after this run, so that a state which the run could not
 	// save no longer matters.
 	settled bool

@@ -125,6 +125,18 @@ func TestForegroundDeletionDuringAnApply(t *testing.T) {
 	}
 }
 
+func TestForegroundDeletionWaitsIfTheInputsHaveChangedSinceTheApply(t *testing.T) {
+	m := applied(t)
+	m.inputs("interrupted")
+	m.starts(naming.Apply)
+	m.collectWitness()
+	m.deleteJobs()
+	m.inputs("current")
+	m.spec.Schedule.Deleting = true
+	m.ahead = time.Hour
+	m.comesTo(ReasonRootUnknown)
+}
+
 func TestApplyThatNeverStartedGivesTheStateBack(t *testing.T) {
 	m := applied(t)
 	m.inputs("mistyped")

@@ -76,7 +76,7 @@ func runOf(o naming.Object, job *batchv1.Job) (Run, bool) {
 		InputsHash: job.Annotations[annotationInputsHash], Tick: job.Annotations[AnnotationTick], Scope: ScopeOf(job),
 		Approval: job.Annotations[AnnotationApproval], ForceUnlock: job.Annotations[annotationForceUnlock],
 		LockVersion: job.Annotations[annotationLockVersion], StateVersion: job.Annotations[annotationStateVersion],
-		CreatedAt: job.CreationTimestamp.Time, Owner: ownerOf(job), ByCAPTF: byCAPTF(job),
+		CreatedAt: job.CreationTimestamp.Time, Owner: ownerOf(job), ByCAPTF: byCAPTF(job), request: requestOf(job),
 	}
 	r.generation, _ = strconv.ParseInt(job.Annotations[annotationGeneration], 10, 64) // 0 without the annotation
 	of, isCopy := store.OriginalOf(job)

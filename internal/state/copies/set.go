@@ -1,5 +1,5 @@
 // Package copies has the rules and the stored format of the copies of a state. The runner uses it directly, and
-// launchers through the public package backup, which describes each method in full.
+// launchers through the public package backup, which describes each type and method in full.
 //
 // A set is one copy of a state, in one or more Secrets, which are its parts. A set is either a backup, or a rescue set:
 // a state that a runner could not save to its backend. A set is forgotten if captf state forget has removed the state
@@ -34,36 +34,22 @@ const (
 	Rescue Origin = "rescue"
 )
 
-// Set is a copy of a state, stored in one or more Secrets.
+// Set is a copy of a state, stored in one or more Secrets. The Set of the public package backup describes its fields
+// and methods.
 type Set struct {
-	// Name is the name of the first Secret, even if that Secret is missing.
-	Name   string
-	Origin Origin
-	// Serial is the serial of the state.
-	Serial uint64
-	// Lineage is the lineage of the state.
-	Lineage string
-	// Digest is the hex SHA-256 of the decompressed state.
-	Digest string
-	// InputsHash is the inputs hash that the state had, empty if it is not known. A restore puts it
-	// back on the state. Without it, an apply is due after the restore.
+	Name       string
+	Origin     Origin
+	Serial     uint64
+	Lineage    string
+	Digest     string
 	InputsHash string
-	// Owners has the UIDs of the objects that owned the state.
-	Owners []string
-	// Time is when the copy was made or last renewed, by the clock of whoever did that.
-	Time time.Time
-	// Parts is the number of Secrets that the complete set has.
-	Parts int
-	// Cluster is the value of the set's cluster label, empty if there is none.
-	Cluster string
-	// Empty is true if the state is encrypted but known to have no resources, see
-	// [Store.MarkEmpty].
-	Empty bool
-	// Forgotten is true if the state was given up with captf state forget. The set can still be restored, but
-	// it does not show that a state is lost or replaced.
-	Forgotten bool
-	// Size is the total size of the existing Secrets in bytes of compressed state.
-	Size int64
+	Owners     []string
+	Time       time.Time
+	Parts      int
+	Cluster    string
+	Empty      bool
+	Forgotten  bool
+	Size       int64
 
 	supersededBy string // the value of naming.AnnotationSupersededBy
 
@@ -76,9 +62,7 @@ func (s Set) Complete() bool {
 	return s.Parts > 0 && len(s.there) == s.Parts && s.there[s.Parts-1] == s.Parts-1
 }
 
-// Secrets returns the names of the existing Secrets, in the order of their chunks. To restore the
-// set, give a Job of op restore the values of [state.DataKey] as the files 0, 1, 2 and so on in the
-// directory restore of its configuration.
+// Secrets returns the names of the existing Secrets, in the order of their chunks.
 func (s Set) Secrets() []string { return s.names(s.there) }
 
 func (s Set) names(parts []int) []string {
@@ -92,9 +76,7 @@ func (s Set) names(parts []int) []string {
 // ErrLineage means that a copy has another lineage than the state that it would replace.
 var ErrLineage = errors.New("the copy has another lineage")
 
-// CheckLineage returns [ErrLineage] if restoring the set would bring in an unexpected lineage. If the user has
-// requested a lineage, which is passed in asked, the set must have that lineage. Otherwise the set must have the
-// lineage of the current state. If there is no state, current is nil, and only a requested lineage is checked.
+// CheckLineage returns [ErrLineage] unless the set has the lineage that was asked for, or else that of the current state.
 func (s Set) CheckLineage(current *state.Summary, asked string) error {
 	switch {
 	case asked != "" && asked != s.Lineage:

@@ -7,6 +7,8 @@ const (
 	Approval = "captf.io/approval"
 	Scope    = "captf.io/scope"
 	Outcome  = "captf.io/outcome"
+	// InputsHash is the hash of the inputs that a controller has given the Job.
+	InputsHash = "captf.io/inputs-hash"
 	// OwnerName has the stack's name, if that is too long for a label.
 	OwnerName = "captf.io/owner-name"
 

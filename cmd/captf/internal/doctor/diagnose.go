@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/next"
+	"github.com/captf/captf-runner/internal/state/stacklock"
 	"github.com/captf/captf-runner/internal/state/trust"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/plural"
@@ -151,7 +152,7 @@ func (s Observed) seenChunked() bool {
 
 // verdict says whether the state is sound, lost, damaged or not written yet, by the same rule as a launcher uses.
 func (s Observed) verdict() trust.Verdict {
-	return s.State.Verdict(trust.Circumstances{Applied: launch.Applied(s.Runs), Lock: &s.Lock, Mendable: launch.Mendable(s.Journal, s.Lock)})
+	return s.State.Verdict(trust.Circumstances{Applied: launch.Applied(s.Runs), Lock: &s.Lock, Mendable: stacklock.Mendable(s.Journal, s.Lock)})
 }
 
 func (s Observed) ofReading() []Finding {

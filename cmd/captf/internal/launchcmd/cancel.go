@@ -35,7 +35,7 @@ func (e Env) cancel(ctx context.Context, options *request.Cancel, name string) e
 	ctx, release := context.WithTimeout(ctx, cancelTimeout)
 	defer release()
 	screen := &display.Screen{Out: e.Out, Err: e.Err, Captf: e.Name, Stack: e.stackNamer(ctx, name)}
-	req, err := options.Request(ctx, request.Env{Name: e.Name, Connect: e.Connect, Kind: e.Kind, Say: screen.Once}, name)
+	req, err := options.Request(ctx, request.Env{Name: e.Name, Connect: e.Connect, Say: screen.Once}, name)
 	if err != nil {
 		return err
 	}

@@ -2,8 +2,6 @@
 // without a controller. It calls [launch.Launcher.Pass] in a loop until the Job has ended and its outcome is recorded.
 // Each such call is a pass: one step of reconciliation. Start with [New].
 //
-// A controller does not need this package.
-//
 // The error of a command is an [Exit], with the same exit codes as captf-runner run.
 package launchcmd
 
@@ -38,9 +36,6 @@ type Env struct {
 	Interrupts <-chan os.Signal
 	// Connect returns a client, and the namespace selected by flags and kubeconfig.
 	Connect func() (kubernetes.Interface, string, error)
-	// Kind parses the KIND of an argument KIND/NAME. A program that embeds the commands sets it to accept only its own
-	// kinds of stacks. If Kind is nil, a stack is named as for captf, where a plain name is enough.
-	Kind func(string) (naming.Kind, bool)
 	// Poll is how long a command waits between two looks at its Job; 0 means 2 seconds.
 	Poll time.Duration
 }
@@ -157,7 +152,7 @@ func (e Env) command(parse func(context.Context, request.Env, string) (*request.
 	return func(c *cobra.Command, args []string) error {
 		out := &cmdline.Output{To: e.Out}
 		screen := &display.Screen{Out: out, Err: e.Err, Captf: e.Name, Stack: e.stackNamer(c.Context(), args[0])}
-		req, err := parse(c.Context(), request.Env{Name: e.Name, Connect: e.Connect, Kind: e.Kind, Terminal: e.Terminal, Say: screen.Once}, args[0])
+		req, err := parse(c.Context(), request.Env{Name: e.Name, Connect: e.Connect, Terminal: e.Terminal, Say: screen.Once}, args[0])
 		if err == nil {
 			err = follow.Run(c.Context(), follow.Env{Screen: screen, In: e.In, Terminal: e.Terminal, Interrupts: e.Interrupts, Poll: e.Poll}, req)
 		}

@@ -21,7 +21,7 @@ func (e Env) stackNamer(ctx context.Context, arg string) func(naming.Object) str
 			return arg
 		}
 		client, _, err := e.Connect()
-		if err != nil || e.Kind != nil {
+		if err != nil {
 			return inventory.Name(o)
 		}
 		ctx, cancel := context.WithTimeout(ctx, nameTimeout)

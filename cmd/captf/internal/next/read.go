@@ -53,7 +53,7 @@ func (r Reader) Read(ctx context.Context, in history.Incident) (f Facts, unread 
 	if err != nil {
 		unread = append(unread, err)
 	}
-	j, err := launch.NewClients(r.Client, r.Namespace).Journal(r.Suffix).Read(ctx)
+	j, err := store.Store{Secrets: r.Client.CoreV1().Secrets(r.Namespace)}.Journal(r.Suffix).Read(ctx)
 	if err != nil {
 		return f, append(unread, fmt.Errorf("%w: %w", ErrJournal, err))
 	}

@@ -61,7 +61,7 @@ func (r Request) check(ctx context.Context, twins []Twin) (p present, err error)
 	if p.runs, err = r.Clients.Look(ctx, r.Object); err != nil {
 		return p, err
 	}
-	if p.journal, err = r.Clients.Journal(r.Suffix).Read(ctx); err != nil {
+	if p.journal, err = (store.Store{Secrets: r.Clients.Secrets}).Journal(r.Suffix).Read(ctx); err != nil {
 		return p, err
 	}
 	if p.set, err = r.Chunks().Gather(ctx, r.Object); err != nil {

@@ -28,7 +28,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Env is the terminal of the command. cli.Env describes all fields but Screen.
+// Env is the terminal of the command. launchcmd.Env describes all fields but Screen.
 type Env struct {
 	Screen     *display.Screen
 	In         io.Reader

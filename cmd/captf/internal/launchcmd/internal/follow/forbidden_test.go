@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Package cli tests the messages of a real API server.
+// Package launchcmd tests the messages of a real API server.
 func TestQuotaIsWaitedForIfThePodAloneFits(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 500 {

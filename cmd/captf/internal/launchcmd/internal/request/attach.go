@@ -94,7 +94,7 @@ func (e Env) jobOrStack(ctx context.Context, arg string) (successor.Stack, *batc
 	}
 	stack := successor.Stack{Client: client}
 	name := strings.TrimPrefix(strings.TrimPrefix(arg, "job.batch/"), "job/") // the prefixes that kubectl prints
-	mustBeJob := name != arg || e.Kind != nil
+	mustBeJob := name != arg
 	mayBeJob := mustBeJob || strings.HasPrefix(name, "captf-") // somebody's own Job may have the name of a stack
 	if mayBeJob && !strings.Contains(name, "/") {
 		job, err := client.BatchV1().Jobs(namespace).Get(ctx, name, metav1.GetOptions{})

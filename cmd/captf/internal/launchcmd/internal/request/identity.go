@@ -14,14 +14,6 @@ import (
 // a plan or an apply, which can begin a new stack; identity then tells the user if the stack is new. ownBackend is true
 // if the root module may keep its state in a backend of its own.
 func (e Env) identity(ctx context.Context, in inventory.Namespace, arg, cluster string, mayStart, ownBackend bool) (naming.Object, error) {
-	if e.Kind != nil {
-		kind, name, found := strings.Cut(arg, "/")
-		k, known := e.Kind(kind)
-		if !found || !known {
-			return naming.Object{}, cmdline.Usagef("%q is not KIND/NAME, or its kind is unknown", arg)
-		}
-		arg = string(k) + "/" + name
-	}
 	t, err := inventory.ParseTarget(arg)
 	if err != nil {
 		return naming.Object{}, err

@@ -11,14 +11,12 @@ import (
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/options/planjson"
 	"github.com/captf/captf-runner/internal/text/shell"
-	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Env holds what is needed to turn a command line into a request. cli.Env describes all fields but Say.
+// Env holds what is needed to turn a command line into a request. launchcmd.Env describes all fields but Say.
 type Env struct {
 	Name     func() string
 	Connect  func() (kubernetes.Interface, string, error)
-	Kind     func(string) (naming.Kind, bool)
 	Terminal bool
 	// Say tells the person something, unless that has been said before.
 	Say func(format string, args ...any)

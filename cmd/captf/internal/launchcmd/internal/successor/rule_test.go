@@ -10,7 +10,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// The other cases are tested through the command, in package cli and in e2e/launch.
+// The other cases are tested through the command, in package launchcmd and in e2e/launch.
 func TestDecideAfterAnEviction(t *testing.T) {
 	replace := func(f *facts) { f.launch.Desired.Scope = &naming.Scope{Replace: []string{"a.b"}} }
 	saveFailed := func(f *facts) {
