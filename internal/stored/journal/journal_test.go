@@ -46,14 +46,14 @@ func TestWritersKeepEachOthersRuns(t *testing.T) {
 	file := File(filepath.Join(dir, "j"))
 	handles := map[string]*Handle{"a": {Store: file}, "b": {Store: file}}
 	put := func(id, rescue string) {
-		if err := handles[id].Update(t.Context(), func(j *Journal) error { j.Put(Run{ID: id, Rescue: rescue}); return nil }); err != nil {
+		if err := handles[id].Update(t.Context(), func(j *Journal) error { j.Put(Run{ID: id, Inputs: "i", Rescue: rescue}); return nil }); err != nil {
 			t.Fatal(err)
 		}
 	}
 	put("a", "x")
 	put("b", "y")
 	put("a", "")
-	if j, err := handles["a"].Read(t.Context()); err != nil || !cmp.Equal(j.Runs, []Run{{ID: "b", Rescue: "y"}}) {
+	if j, err := handles["a"].Read(t.Context()); err != nil || !cmp.Equal(j.Runs, []Run{{ID: "b", Inputs: "i", Rescue: "y"}}) {
 		t.Errorf("runs %+v, %v", j.Runs, err)
 	}
 	put("b", "")
