@@ -53,12 +53,12 @@ func everythingIn(groups ...string) []rbacv1.PolicyRule {
 var configMaps = []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"*"}}}
 
 var jobRows = []jobRow{
-	{"bootstrap", "bootstrap", 1, harness.Rate{Finished: 72, Of: 72, AtLeast: 68}, everythingIn("*"), nil},
-	{"without-crds", "bootstrap", 1, harness.Rate{Finished: 72, Of: 72, AtLeast: 68}, everythingIn("", rbacv1.GroupName), nil},
-	{"adopting", "bootstrap", 1, harness.Rate{Finished: 24, Of: 24, AtLeast: 23}, everythingIn("*"), []string{"--adopt-by-name"}},
-	{"tenants", "tenants", 1, harness.Rate{Finished: 20, Of: 20, AtLeast: 18}, configMaps, nil},
-	{"installs", "charts", 1, harness.Rate{Finished: 10, Of: 10, AtLeast: 9}, everythingIn("*"), nil},
-	{"upgrades", "charts", 2, harness.Rate{Finished: 6, Of: 6, AtLeast: 5}, everythingIn("*"), nil},
+	{"bootstrap", "bootstrap", 1, harness.Rate{Finished: 72, Of: 72}, everythingIn("*"), nil},
+	{"without-crds", "bootstrap", 1, harness.Rate{Finished: 72, Of: 72}, everythingIn("", rbacv1.GroupName), nil},
+	{"adopting", "bootstrap", 1, harness.Rate{Finished: 24, Of: 24}, everythingIn("*"), []string{"--adopt-by-name"}},
+	{"tenants", "tenants", 1, harness.Rate{Finished: 20, Of: 20}, configMaps, nil},
+	{"installs", "charts", 1, harness.Rate{Finished: 10, Of: 10}, everythingIn("*"), nil},
+	{"upgrades", "charts", 2, harness.Rate{Finished: 6, Of: 6}, everythingIn("*"), nil},
 }
 
 func jobRates(t *testing.T) {

@@ -52,7 +52,7 @@ type liveRow struct {
 
 // A trial costs four times as much with the aws provider as with the others, so its stack has fewer trials.
 var liveRows = []liveRow{
-	{"slow changes", harness.Rate{Finished: 32, Of: 32, AtLeast: 30}, harness.Rate{Finished: 16, Of: 16}, []liveStack{
+	{"slow changes", harness.Rate{Finished: 32, Of: 32}, harness.Rate{Finished: 16, Of: 16}, []liveStack{
 		{"databases", 8, 4, true, func(*testing.T) func(*testing.T, *site) liveWorld { return startDatabases }},
 		{"release", 16, 8, false, func(*testing.T) func(*testing.T, *site) liveWorld { return startRelease }},
 		{"rollout", 8, 4, true, func(*testing.T) func(*testing.T, *site) liveWorld { return startRollout }},

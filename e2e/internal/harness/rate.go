@@ -9,8 +9,7 @@ import (
 // in docs/guarantees.md, under "How often an apply finishes".
 type Rate struct {
 	Finished, Of int
-	// AtLeast takes the place of the computed floor. It is for a promise, or for a row in which every trial has
-	// finished, since such a figure does not say how rare a question is.
+	// AtLeast takes the place of the computed floor. It is for a promise, such as that every eviction finishes.
 	AtLeast int
 }
 
