@@ -18,11 +18,11 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// Keep is the number of complete backups of a state to keep, see [Store.Prune].
+// Keep is the number of complete backups of a state to keep, see [Store.Prune]. It is 5.
 const Keep = copies.Keep
 
 // Abandoned is the age from which an incomplete set is no longer considered to be still being
-// written.
+// written. It is 15 minutes.
 const Abandoned = copies.Abandoned
 
 // Origin says who made a copy of a state.
