@@ -20,6 +20,9 @@ var refused = []string{
 	"generate-config-out", // it writes into the root module
 }
 
+// refusedFor has more such flags, by command. OpenTofu lists those of destroy in its help, but refuses them itself.
+var refusedFor = map[string][]string{"plan": {"refresh-only"}, "destroy": {"destroy", "refresh-only"}}
+
 // A new flag makes wrap step aside, so somebody has to decide whether that is right.
 func TestEachFlagOfARuntimeIsKnownOrRefused(t *testing.T) {
 	listed := regexp.MustCompile(`(?m)^  -([a-z-]+)`)
@@ -35,7 +38,7 @@ func TestEachFlagOfARuntimeIsKnownOrRefused(t *testing.T) {
 			for _, flag := range flags {
 				_, err := Parse([]string{command, "-" + flag[1]}, noEnv)
 				isUnknown := err != nil && strings.Contains(err.Error(), "not defined")
-				isRefused := slices.Contains(refused, flag[1]) || command+" "+flag[1] == "plan refresh-only"
+				isRefused := slices.Contains(refused, flag[1]) || slices.Contains(refusedFor[command], flag[1])
 				if isUnknown != isRefused {
 					t.Errorf("%s %s -%s: unknown is %t, and listed as refused %t", release, command, flag[1], isUnknown, isRefused)
 				}

@@ -55,7 +55,7 @@ func TestWhatIsNotUnderstood(t *testing.T) {
 
 func TestFlagsOfNewerRuntimes(t *testing.T) {
 	for flags, onlyAsGiven := range map[string]bool{
-		"-show-sensitive": false, "-consolidate-warnings=false": false, "-deprecation module:none": false, "-minimal-refresh=false": false,
+		"-show-sensitive": false, "-consolidate-warnings=false": false, "-deprecation module:none": false, "-lint=all": false, "-minimal-refresh=false": false,
 		"-json-into events": true, "-suppress-forget-errors": true, "-minimal-refresh": true,
 	} {
 		in, err := Parse(strings.Fields("apply "+flags+" plan"), noEnv)
