@@ -83,12 +83,13 @@ func TestRescueAfterRestart(t *testing.T) {
 		Server: server, Object: object, Suffix: naming.Suffix(object),
 		Kubeconfig: server.Kubeconfig(t, namespace, server.RunnerRules()),
 	}
+	f.Timeout += time.Minute // for which the runner holds the second create back, while it cannot write its journal
 	f.Slow(t, "4s", true)
 	l := f.Start(t, "apply", "--lock-timeout", "2m")
 	l.Says(t, harness.CreatingFirst)
 	l.Await(t, "the lock is known", func() bool { r := l.Partial(); return r != nil && r.Lock.ID != "" })
 	server.StopAPI()
-	l.Says(t, "rescuing it")
+	l.AwaitLong(t, "the rescue begins", func() bool { return strings.Contains(l.Stderr.String(), "rescuing it") })
 	if err := server.StartAPI(); err != nil {
 		t.Fatal(err)
 	}
