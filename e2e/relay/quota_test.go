@@ -74,7 +74,7 @@ func TestQuotaDoesNotTearAGrowingState(t *testing.T) {
 	s.Write(t, "large.tf", `resource "terraform_data" "large" { triggers_replace = file("ballast") }`)
 	lift := s.fillQuota(t)
 	for range 2 { // the second run tries to push what the first has kept
-		s.Must(t, result.ExitPerson, "apply", "--lock-timeout", "0")
+		s.Must(t, result.ExitPerson, "apply", "--lock-timeout", "0", "--on-unknown=continue") // or it would not begin without a journal
 		s.WantState(t, "terraform_data.a", "terraform_data.b", "terraform_data.c")
 	}
 	lift()

@@ -82,6 +82,8 @@ func impossible(c cell) string {
 		return "no request is on its way at this moment"
 	case (c.fault == killRescue || c.fault == killContainerRescue) && !slices.Contains([]moment{beforeChange, duringChange, afterChange, atStateWrite}, c.moment):
 		return "a server that is gone from this moment on leaves no state to be rescued"
+	case (c.fault == killRescue || c.fault == killContainerRescue) && c.moment == beforeChange && c.backend == onKubernetes && c.task != destroys:
+		return "the journal is on the server that is gone, so no create begins, and there is no state to be rescued"
 	case c.fault == killLate && c.task == destroys && c.moment == atUnlock:
 		return "the next run finds nothing to do: it has no write that the late request could come before"
 	case c.task == begins && c.moment == atStateWrite && c.backend == onKubernetes:
