@@ -39,7 +39,7 @@ func serviceRates(t *testing.T) {
 		// takesFlags is false for a root with a token and a CA, which --on-unknown=continue is known to make twice.
 		takesFlags bool
 	}{
-		{"postgresql", harness.Rate{Finished: 3, Of: 6}, 8, true},
+		{"postgresql", harness.Rate{Finished: 5, Of: 8}, 8, true},
 		{"policies", harness.Rate{Finished: 0, Of: 6}, serviceTrials, true},
 		{"mounts", harness.Rate{Finished: 0, Of: 6}, serviceTrials, false},
 	} {
