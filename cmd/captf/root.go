@@ -2,14 +2,12 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd"
 	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
 	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
@@ -107,9 +105,6 @@ func (a *app) run(ctx context.Context, args []string) int {
 	if err == nil {
 		root.SetArgs(append([]string{}, args...)) // never pass nil, for which cobra would use os.Args
 		c, err = root.ExecuteContextC(ctx)
-	}
-	if launched, ok := errors.AsType[launchcmd.Exit](err); ok {
-		err = cmdline.Exit(launched)
 	}
 	return cmdline.Report(a.streams.ErrOut, c.CommandPath(), c.UseLine(), err, withAdvice)
 }

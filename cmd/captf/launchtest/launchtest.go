@@ -9,6 +9,7 @@ import (
 	"errors"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -22,7 +23,7 @@ func Run(ctx context.Context, env Env, args []string) (int, error) {
 	c.SetArgs(args)
 	c.SilenceErrors, c.SilenceUsage = true, true
 	err := c.ExecuteContext(ctx)
-	if exit, ok := errors.AsType[launchcmd.Exit](err); ok {
+	if exit, ok := errors.AsType[cmdline.Exit](err); ok {
 		return exit.Code, exit.Err
 	}
 	if err != nil {

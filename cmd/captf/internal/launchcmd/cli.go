@@ -2,7 +2,7 @@
 // without a controller. It calls [launch.Launcher.Pass] in a loop until the Job has ended and its outcome is recorded.
 // Each such call is a pass: one step of reconciliation. Start with [New].
 //
-// The error of a command is an [Exit], with the same exit codes as captf-runner run.
+// The error of a command is a [cmdline.Exit], with the same exit codes as captf-runner run.
 package launchcmd
 
 import (
@@ -161,7 +161,7 @@ func (e Env) command(parse func(context.Context, request.Env, string) (*request.
 			return err
 		}
 		if err == nil {
-			return Exit{Code: result.ExitFailed, Err: out.Err}
+			return cmdline.Exit{Code: result.ExitFailed, Err: out.Err}
 		}
 		screen.Say("%v", out.Err)
 		return err

@@ -10,17 +10,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Exit is an error with the exit code for the program.
-type Exit struct {
-	Code int
-	Err  error // nil if everything has been printed already
-}
-
-func (e Exit) Error() string { return cmdline.Exit(e).Error() }
-
-func (e Exit) Unwrap() error { return e.Err }
-
-// failed turns an error into an [Exit] with the right exit code, and passes nil through. If the API server has not
+// failed turns an error into a [cmdline.Exit] with the right exit code, and passes nil through. If the API server has not
 // answered, the code says to try again later. It does not if the server has said that something is forbidden or does
 // not exist.
 func failed(err error) error {
@@ -29,13 +19,13 @@ func failed(err error) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &ended):
-		return Exit(ended)
+		return cmdline.Exit(ended)
 	case errors.As(err, new(cmdline.Exit)):
-		return Exit{Code: result.ExitUsage, Err: err}
+		return cmdline.Exit{Code: result.ExitUsage, Err: err}
 	case errors.Is(err, request.ErrUnapproved), errors.Is(err, request.ErrTwin):
-		return Exit{Code: result.ExitPerson, Err: err}
+		return cmdline.Exit{Code: result.ExitPerson, Err: err}
 	case follow.Transient(err) || errors.Is(err, context.Canceled):
-		return Exit{Code: result.ExitRetry, Err: err}
+		return cmdline.Exit{Code: result.ExitRetry, Err: err}
 	}
-	return Exit{Code: result.ExitFailed, Err: err}
+	return cmdline.Exit{Code: result.ExitFailed, Err: err}
 }
