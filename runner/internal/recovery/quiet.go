@@ -53,8 +53,8 @@ func (r *Recovery) dependencies(ctx context.Context) (graph.Graph, error) {
 	return *r.graph, nil
 }
 
-// wasFree reports whether a planned create was waiting neither for a change that was under way, nor for another create
-// that had not succeeded. A replacement also waits for the deletes of its dependents.
+// wasFree reports whether a planned create was waiting neither for a change that was under way or had failed, nor for
+// another create that had not succeeded. A replacement also waits for the deletes of its dependents.
 func wasFree(e journal.Entry, run journal.Run, g graph.Graph) bool {
 	if e.Status != journal.Planned || e.StateOnly() {
 		return false

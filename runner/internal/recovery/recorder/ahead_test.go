@@ -65,3 +65,24 @@ func TestQuietJournalNamesWhatIsUnderWayIfThereIsRoomForMore(t *testing.T) {
 		})
 	}
 }
+
+func TestQuietJournalNamesAFailedChangeButNotAFinishedOne(t *testing.T) {
+	const ended, slow = "vault_policy.a", "vault_policy.slow"
+	for end, want := range map[string][]string{"apply_errored": {ended, slow}, "apply_complete": {slow}} {
+		for _, action := range []string{plan.Update, plan.Delete, "read"} {
+			synctest.Test(t, func(t *testing.T) {
+				a := newApply(t, "vault", terraform)
+				// A change that has failed takes up none of the runtime's room.
+				a.Steps.Args.Parallelism, a.command.Planned = 2, []plan.Change{{Address: "vault_token.b", Action: plan.Create}}
+				defer a.Record(t.Context(), &a.command)(step.Outcome{}, Ending{})
+				a.send("apply_start", plan.Update, slow, "")
+				a.send("apply_start", action, ended, "")
+				a.send(end, action, ended, "")
+				time.Sleep(time.Minute)
+				if run, _ := a.stored(t); run.Busy || !slices.Equal(run.UnderWay, want) {
+					t.Errorf("after %s of a %s, the journal has %+v", end, action, run)
+				}
+			})
+		}
+	}
+}
