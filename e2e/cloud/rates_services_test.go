@@ -40,7 +40,7 @@ func serviceRates(t *testing.T) {
 		takesFlags bool
 	}{
 		{"postgresql", harness.Rate{Finished: 5, Of: 8}, 8, true},
-		{"policies", harness.Rate{Finished: 0, Of: 6}, serviceTrials, true},
+		{"policies", harness.Rate{Finished: 2, Of: 6}, 24, true},
 		{"mounts", harness.Rate{Finished: 0, Of: 6}, serviceTrials, false},
 	} {
 		t.Run(row.root, func(t *testing.T) {
