@@ -72,3 +72,16 @@ func TestInstanceRefreshBelongsToItsCauses(t *testing.T) {
 		w.wantEnding(w.awaitCutOff(), ending{exit: result.ExitPerson})
 	})
 }
+
+func TestGroupThatWasRecordedAheadIsJudgedByItsDigest(t *testing.T) {
+	for arrived, want := range map[string]ending{"launch_template.0.version": {exit: result.ExitPerson}, "max_size": {}} {
+		inWorld(t, arrived, group, func(t *testing.T, w *world) {
+			w.cutOffGroup()
+			w.putOnRecord(approval.Update{Ahead: true, Group: w.Resumption.Groups[group]})
+			w.set(arrived, "2")
+			w.change.After["max_size"] = "3" // the next apply also has an edit of its own
+			w.plans(tfjson.ActionUpdate)
+			w.wantEnding(w.awaitCutOff(), want)
+		})
+	}
+}
