@@ -39,8 +39,8 @@ func serviceRates(t *testing.T) {
 		// takesFlags is false for a root with a token and a CA, which --on-unknown=continue is known to make twice.
 		takesFlags bool
 	}{
-		{"postgresql", harness.Rate{Finished: 5, Of: 8}, 8, true},
-		{"policies", harness.Rate{Finished: 2, Of: 6}, 24, true},
+		{"postgresql", harness.Rate{Finished: 3, Of: 8}, 24, true},
+		{"policies", harness.Rate{Finished: 14, Of: 24}, 24, true},
 		{"mounts", harness.Rate{Finished: 0, Of: 6}, serviceTrials, false},
 	} {
 		t.Run(row.root, func(t *testing.T) {

@@ -90,7 +90,7 @@ func quickRates(t *testing.T) {
 	}
 	r.board.log(t)
 	r.board.want(t, "quick", syscall.SIGTERM, harness.Rate{Finished: 40, Of: 40, AtLeast: perSignal}, perSignal) // every eviction must finish
-	r.board.want(t, "quick", syscall.SIGKILL, harness.Rate{Finished: 37, Of: 40}, perSignal)
+	r.board.want(t, "quick", syscall.SIGKILL, harness.Rate{Finished: 38, Of: 40}, perSignal)
 }
 
 func (r *rates) measure(t *testing.T) {

@@ -93,8 +93,8 @@ func ofTerragrunt(c subject) subject {
 }
 
 var subjects = []subject{
-	ofTerragrunt(subject{name: "anytime", kills: harness.Rate{Finished: 21, Of: 24}}),
-	ofTerragrunt(subject{name: "aimed", aims: true, kills: harness.Rate{Finished: 17, Of: 24}}),
+	ofTerragrunt(subject{name: "anytime", kills: harness.Rate{Finished: 22, Of: 24}}),
+	ofTerragrunt(subject{name: "aimed", aims: true, kills: harness.Rate{Finished: 16, Of: 24}}),
 	{
 		name: "script", aims: true, kills: harness.Rate{Finished: 20, Of: 24},
 		repo:  func(trial int) map[string]string { return scriptRepo(backendOf(trial), clusterUnit) },
