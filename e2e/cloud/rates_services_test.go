@@ -39,7 +39,7 @@ func serviceRates(t *testing.T) {
 		// takesFlags is false for a root with a token and a CA, which --on-unknown=continue is known to make twice.
 		takesFlags bool
 	}{
-		{"postgresql", harness.Rate{Finished: 3, Of: 8}, 24, true},
+		{"postgresql", harness.Rate{Finished: 7, Of: 24}, 24, true},
 		{"policies", harness.Rate{Finished: 14, Of: 24}, 24, true},
 		{"mounts", harness.Rate{Finished: 0, Of: 6}, serviceTrials, false},
 	} {
