@@ -22,8 +22,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Exit is an error with the exit code for the program. It is not a cmdline.Exit, because package launchcmd takes each of
-// those that it gets for a usage error.
+// Exit is an error with the exit code for the program. It is a type of its own, because package launchcmd reports any
+// cmdline.Exit from this package as a usage error.
 type Exit struct {
 	Code int
 	Err  error // nil if everything has been printed already
