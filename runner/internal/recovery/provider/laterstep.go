@@ -101,6 +101,12 @@ func LaterStepOf(kind string, planned Attributes) (LaterStep, bool) {
 	return step, listed && (step.option == "" || hasOption(planned, step.option))
 }
 
+// MayHaveLaterStep reports whether any update of a resource type has a later step.
+func MayHaveLaterStep(kind string) bool {
+	_, listed := laterSteps[kind]
+	return listed
+}
+
 // StopsFor returns the arguments for whose update the provider may stop a machine.
 func StopsFor(kind string) []string {
 	if step := laterSteps[kind]; step.option == "" {
