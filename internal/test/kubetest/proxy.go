@@ -1,9 +1,11 @@
 package kubetest
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"io"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
@@ -26,8 +28,22 @@ func (s *Server) Forward(tb testing.TB) *httputil.ReverseProxy {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
 	tb.Cleanup(transport.CloseIdleConnections)
 	return &httputil.ReverseProxy{
-		Rewrite:   func(r *httputil.ProxyRequest) { r.SetURL(target) },
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(target)
+			readAhead(r.Out)
+		},
 		Transport: transport, FlushInterval: -1, // flush at once, so that watches work
+	}
+}
+
+// readAhead keeps the body of a request in memory. An HTTP/1 server closes that body when the answer begins. On a busy
+// machine the proxy may not have seen its end by then, and would break off the answer.
+func readAhead(r *http.Request) {
+	if r.Body == nil {
+		return
+	}
+	if body, err := io.ReadAll(r.Body); err == nil { // a body that was cut off fails again when the proxy reads it
+		r.Body = io.NopCloser(bytes.NewReader(body))
 	}
 }
 
