@@ -28,8 +28,13 @@ func (s *site) grantAll() {
 
 // The cloud has accepted the create, and only the provider's log has the ID.
 func TestKilledApplyOnAWS(t *testing.T) {
+	// Without depends_on, the kill could also cut off a parameter's create before its answer, and the retry would ask.
+	const vpc = `resource "aws_vpc" "main" {
+	  cidr_block = "10.77.0.0/16"
+	  depends_on = [aws_ssm_parameter.setting]
+	}`
 	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
-		s, cloud := newSite(t, runtime, scriptRepo("s3", awsParameters+`resource "aws_vpc" "main" { cidr_block = "10.77.0.0/16" }`)), mototest.Start(t)
+		s, cloud := newSite(t, runtime, scriptRepo("s3", awsParameters+vpc)), mototest.Start(t)
 		s.useMirror(tools.AWS(t))
 		s.env = slices.Concat(cloud.Env(), s.env) // the state stays with the site's gateway
 		script := opening("s3") + "$TF apply -auto-approve -var content=one"
