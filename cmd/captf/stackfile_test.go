@@ -195,7 +195,8 @@ func TestBadStackFileIsRefusedWithItsLine(t *testing.T) {
 			t.Errorf("%q:\n got %s\nwant %s", text, got, want)
 		}
 	}
-	program{}.run(t, "stacks").want(t, 2, "captf.yaml:")
+	filetest.Put(t, "captf.yaml", head+"deadline: 3")
+	program{}.run(t, "stacks").want(t, 2, "captf.yaml:3: deadline")
 	program{}.run(t, "version").want(t, 0)
 }
 
