@@ -21,7 +21,6 @@ func kubernetesRequest(host, uri string) string {
 
 // Each log is also read in random pieces.
 func TestPlacesInALog(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
 	for name, row := range map[string]struct {
 		log  string
 		want placement.Places
@@ -48,6 +47,7 @@ func TestPlacesInALog(t *testing.T) {
 		},
 		"another provider": {strings.Replace(kubernetesRequest("vault", "/api/v1"), "kubernetes", "vault", 1), nil},
 	} {
+		random := rand.New(rand.NewPCG(1, 2))
 		for _, longest := range []int{len(row.log), 1, 100} {
 			var log provider.PlaceLog
 			var announced placement.Places
