@@ -57,8 +57,8 @@ var liveRows = []liveRow{
 		{"release", 16, 8, false, func(*testing.T) func(*testing.T, *site) liveWorld { return startRelease }},
 		{"rollout", 8, 4, true, func(*testing.T) func(*testing.T, *site) liveWorld { return startRollout }},
 	}},
-	{"credentials", harness.Rate{Finished: 14, Of: 16}, harness.Rate{Finished: 5, Of: 9}, []liveStack{
-		{"credentials", 16, 9, false, shareServices},
+	{"credentials", harness.Rate{Finished: 14, Of: 16}, harness.Rate{Finished: 6, Of: 32}, []liveStack{
+		{"credentials", 16, 32, false, shareServices},
 	}},
 }
 
