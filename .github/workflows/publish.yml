@@ -15,9 +15,9 @@ jobs:
     timeout-minutes: 120
     permissions: {contents: write, packages: write}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with: {persist-credentials: false, fetch-depth: 0}
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with: {go-version: "1.27", check-latest: true, cache: false} # a release takes nothing from earlier runs
       - uses: mamba-org/setup-micromamba@v3 # for the GoReleaser that the tests use
         with: {init-shell: none}

@@ -18,13 +18,13 @@ jobs:
     timeout-minutes: 60
     env: {TIER: "${{ matrix.tier }}"}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with: {persist-credentials: false, fetch-depth: 0} # some checks build released commits
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with: {go-version: "1.27", check-latest: true}
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/captf-runner/tools
           key: tools-${{ matrix.tier }}-${{ hashFiles('scripts/tools/**') }}
@@ -43,12 +43,12 @@ jobs:
     container: {image: "golang:1.27-bookworm", options: --privileged --cgroupns=host --init}
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with: {persist-credentials: false, fetch-depth: 0}
       - run: git config --system safe.directory "$GITHUB_WORKSPACE" # it belongs to the runner's user
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/captf-runner/tools
           key: tools-e2e-${{ hashFiles('scripts/tools/**') }}

@@ -10,7 +10,7 @@ jobs:
     timeout-minutes: 5
     outputs: {list: "${{ steps.parts.outputs.list }}"}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
       - id: parts
         run: echo "list=$(scripts/parts.sh list)" >>"$GITHUB_OUTPUT"
@@ -25,19 +25,19 @@ jobs:
     container: {image: "golang:1.27-bookworm", options: --privileged --cgroupns=host --init} # as for e2e in test.yml
     timeout-minutes: 240 # longer than the timeouts of go test, which show where a test hangs
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with: {persist-credentials: false, fetch-depth: 0}
       - run: git config --system safe.directory "$GITHUB_WORKSPACE"
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
       # The parts share a cache. The first to save it wins, so only a part that installs nearly all tools may save.
       - if: matrix.part == 'full PARTS=wrap'
-        uses: actions/cache@v5
+        uses: actions/cache@v6
         with:
           path: ~/.cache/captf-runner/tools
           key: tools-full-${{ hashFiles('scripts/tools/**') }}
       - if: matrix.part != 'full PARTS=wrap'
-        uses: actions/cache/restore@v5
+        uses: actions/cache/restore@v6
         with:
           path: ~/.cache/captf-runner/tools
           key: tools-full-${{ hashFiles('scripts/tools/**') }}
@@ -48,7 +48,7 @@ jobs:
     container: {image: "golang:1.27-bookworm", options: --privileged --init} # e2e/wrap needs root
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with: {persist-credentials: false, fetch-depth: 0}
       - run: git config --system safe.directory "$GITHUB_WORKSPACE"
       - run: apt-get update && apt-get install -y unzip # for the next two steps
@@ -58,7 +58,7 @@ jobs:
         with: {tofu_version: latest, tofu_wrapper: false}
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/captf-runner/tools
           key: tools-newest-${{ hashFiles('scripts/tools/**') }}
@@ -68,8 +68,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with: {persist-credentials: false}
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with: {go-version: "1.27", check-latest: true}
       - run: make vulncheck

@@ -25,7 +25,7 @@ jobs:
       # GitHub drops an output that contains a line of a secret, such as "{". The apply must then fail, and not be skipped.
       due: ${{ steps.plan.outputs.waiting != '' || steps.given.outputs.waiting != '' }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         # With a ref, a run that is repeated later takes the newest commit.
         with: {ref: "${{ github.ref }}", submodules: recursive, lfs: true, persist-credentials: false}
       - name: Plan
@@ -118,7 +118,7 @@ jobs:
     environment: ${{ matrix.stack }} # its required reviewers are the approval
     env: {STACK: "${{ matrix.stack }}", HASH: "${{ matrix.hash }}"}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         # The head of main, so that the hash refuses a merge that has been reverted since.
         with: {ref: main, submodules: recursive, lfs: true, persist-credentials: false}
       - name: Apply
