@@ -41,13 +41,24 @@ func (g *gate) wait() {
 // kill spares a wrapper, which may pass on the output late, so that its runtime is in the middle of a change. It returns
 // once the process has ended, since room in the pipe would let one more line through.
 func (g *gate) kill() bool {
+	select {
+	case <-g.ended: // something else has ended it, and must stay the cause of its failure
+		return false
+	default:
+	}
 	pid := g.cmd.Process.Pid
-	isOther := func(child int) bool { return !proc.IsPlugin(child) }
-	if !proc.IsRuntime(pid) || slices.ContainsFunc(childrenOf(pid), isOther) || syscall.Kill(-pid, syscall.SIGKILL) != nil {
+	if isWrapper(pid) || syscall.Kill(-pid, syscall.SIGKILL) != nil {
 		return false
 	}
 	<-g.ended
 	return true
+}
+
+// isWrapper reports whether a process is a script, or has started anything but providers. Its name says nothing: an
+// image calls either runtime /captf/runtime.
+func isWrapper(pid int) bool {
+	isOther := func(child int) bool { return !proc.IsPlugin(child) }
+	return proc.IsInterpreter(pid) || slices.ContainsFunc(childrenOf(pid), isOther)
 }
 
 // lift ends this hold and all later ones, and reports whether the process was being held.

@@ -65,7 +65,11 @@ func TestHoldLosesNoOutput(t *testing.T) {
 }
 
 func TestHoldEndsWithItsProcess(t *testing.T) {
-	p, _ := holdAt(t, "echo planned; kill -KILL $$", "planned\n", func(lifted <-chan struct{}, _ func() bool) { <-lifted })
+	p, _ := holdAt(t, "echo planned; kill -KILL $$", "planned\n", func(lifted <-chan struct{}, kill func() bool) {
+		if <-lifted; kill() {
+			t.Error("the hold claims to have killed a process that had ended")
+		}
+	})
 	if exit, err := p.Run(t.Context(), NewStop(time.Minute)); err != nil || exit.Signal != syscall.SIGKILL {
 		t.Errorf("%+v, %v", exit, err)
 	}
@@ -86,19 +90,20 @@ func TestStopLetsAHeldProcessCatchUp(t *testing.T) {
 func TestHoldKillsNoWrapperOfARuntime(t *testing.T) {
 	const text = "echo planned; echo creating"
 	dir := t.TempDir()
-	tofu, script := filepath.Join(dir, "tofu"), filepath.Join(dir, "terraform")
+	program, script, withExec := filepath.Join(dir, "runtime"), filepath.Join(dir, "terraform"), filepath.Join(dir, "tofu")
 	filetest.Put(t, script, "#!/bin/sh\n"+text)
-	if err := os.Symlink("/bin/sh", tofu); err != nil {
+	filetest.Put(t, withExec, "#!/bin/sh\nexec "+program+" -c '"+text+"'")
+	if err := os.Symlink("/bin/sh", program); err != nil {
 		t.Fatal(err)
 	}
 	for name, row := range map[string]struct {
 		command []string
 		kills   bool
 	}{
-		"the runtime":     {[]string{tofu, "-c", text}, true},
-		"another program": {[]string{"/bin/sh", "-c", text}, false},
-		"a script":        {[]string{tofu, script}, false},
-		"a pipeline":      {[]string{tofu, "-c", "{ echo planned; sleep 0.3; echo creating; } | cat"}, false},
+		"the runtime of an image": {[]string{program, "-c", text}, true},
+		"a script with exec":      {[]string{"/bin/sh", withExec}, true},
+		"a script":                {[]string{"/bin/sh", script}, false},
+		"a pipeline":              {[]string{program, "-c", "{ echo planned; sleep 0.3; echo creating; } | cat"}, false},
 	} {
 		var killed bool
 		p, out := holdAt(t, "", "planned\n", func(_ <-chan struct{}, kill func() bool) { killed = kill() })

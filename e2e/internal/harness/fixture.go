@@ -103,6 +103,9 @@ func (f *Fixture) Command(ctx context.Context, op string, flags ...string) *exec
 	}
 	cmd := exec.CommandContext(ctx, f.Binary, append(args, flags...)...)
 	cmd.Dir, cmd.Env = f.Dir, f.Env
+	if !f.local() { // in our images, the working directory is the user's home too
+		cmd.Env = append([]string{"HOME=" + filepath.Join(f.Dir, "work")}, f.Env...)
+	}
 	cmd.WaitDelay = 5 * time.Second
 	return cmd
 }

@@ -19,7 +19,7 @@ const module = "github.com/captf/captf-runner"
 // Runtime is a tofu or terraform executable.
 type Runtime struct {
 	Name string // "tofu" or "terraform"
-	Path string // an absolute path; with -short it is a wrapper script, see [Quick]
+	Path string // an absolute path that ends in /runtime; with -short it is a wrapper script, see [Quick]
 }
 
 // Runtimes returns both runtimes, OpenTofu first.

@@ -23,6 +23,9 @@ const (
 	// midwayTime is how long a command that has changed something waits. It then goes on, because one of its own later
 	// steps may be what mends the writes, as with a webhook whose server is yet to be created.
 	midwayTime = time.Minute
+	// lastWriteTime is how long a command that has changed nothing still waits for a record at a stop. If the write
+	// succeeds, the runtime can end by itself, which releases its lock on every backend.
+	lastWriteTime = time.Second
 )
 
 var errSlowWrite = errors.New("the write got no answer")
@@ -44,6 +47,7 @@ func patience(failed error, hasChanged bool) time.Duration {
 type holding struct {
 	latches    []*Latch
 	console    *console.Console
+	stop       *runtime.Stop
 	hasChanged atomic.Bool
 	hasTold    bool
 	unrecorded error // why the command was killed before its first change, or nil
@@ -65,14 +69,16 @@ func (h *holding) hold(lifted <-chan struct{}, kill func() bool) {
 		case err == nil:
 		case !h.hasChanged.Load() && kill(): // also at a stop, before which the runtime would begin its first changes
 			h.unrecorded = err
-		case !isLifted:
+		case isLifted:
+			l.lift() // so that the next line does not wait again
+		default:
 			l.lift()
 			h.console.Warn("the run goes on although it cannot record its changes, so a kill could now create something twice", "error", err)
 		}
 	}
 }
 
-// await returns an error if a latch has stayed closed for too long, or if its writes are failing when the hold is lifted.
+// await returns an error if a latch has stayed closed for too long, or if the hold is lifted and the record is missing.
 func (h *holding) await(l *Latch, lifted <-chan struct{}) (isLifted bool, _ error) {
 	for began := time.Now(); ; {
 		isOpen, failed := l.IsOpen()
@@ -81,7 +87,7 @@ func (h *holding) await(l *Latch, lifted <-chan struct{}) (isLifted bool, _ erro
 		}
 		select {
 		case <-lifted:
-			return true, failed
+			return true, h.awaitLastWrite(l, failed)
 		default:
 		}
 		left := patience(failed, h.hasChanged.Load()) - time.Since(began)
@@ -98,6 +104,26 @@ func (h *holding) await(l *Latch, lifted <-chan struct{}) (isLifted bool, _ erro
 		case <-lifted:
 		}
 	}
+}
+
+// awaitLastWrite is for a closed latch whose hold is lifted. It returns why the record cannot be counted on, or nil. At
+// a stop, a write that hangs is as bad as one that fails: the first changes would begin without a record.
+func (h *holding) awaitLastWrite(l *Latch, failed error) error {
+	if h.hasChanged.Load() || h.stop.Cause() == nil {
+		return failed
+	}
+	for over := time.After(lastWriteTime); failed == nil; {
+		select {
+		case <-l.news:
+		case <-over:
+			return errSlowWrite
+		}
+		var isOpen bool
+		if isOpen, failed = l.IsOpen(); isOpen {
+			return nil
+		}
+	}
+	return failed
 }
 
 // asUnrecorded returns the failure of a command that was killed because its first record could not be written.

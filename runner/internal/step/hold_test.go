@@ -17,7 +17,7 @@ import (
 func closedLatch() (*holding, *Latch) {
 	l := NewLatch()
 	l.Close()
-	return &holding{latches: []*Latch{l}, console: console.New(io.Discard, false, slog.DiscardHandler)}, l
+	return &holding{latches: []*Latch{l}, console: console.New(io.Discard, false, slog.DiscardHandler), stop: runtime.NewStop(time.Minute)}, l
 }
 
 func write(l *Latch, err error) {
@@ -85,23 +85,41 @@ func TestLatchNeedsAWriteThatBeganAfterItWasClosed(t *testing.T) {
 func TestStopDuringAHoldKillsOnlyARuntimeThatHasBegunNothing(t *testing.T) {
 	lifted := make(chan struct{})
 	close(lifted)
+	creates := runtime.Event{Type: "apply_start", Hook: &runtime.Hook{Action: "create"}}
 	for name, row := range map[string]struct {
-		failed error
-		event  runtime.Event
-		kills  bool
+		writes             []error // each takes 300 ms
+		event              runtime.Event
+		isWrapped, restart bool
+		lasts              time.Duration
+		kills              bool
 	}{
-		"nothing has begun":    {io.EOF, runtime.Event{}, true},
-		"the write is healthy": {nil, runtime.Event{}, false},
-		"a change has begun":   {io.EOF, runtime.Event{Type: "apply_start", Hook: &runtime.Hook{Action: "create"}}, false},
-		"an action has begun":  {io.EOF, runtime.Event{Type: "action_start"}, false},
+		"the write fails":           {writes: []error{io.EOF}, lasts: 300 * time.Millisecond, kills: true},
+		"the write hangs":           {lasts: time.Second, kills: true},
+		"the write is healthy":      {writes: []error{nil}, lasts: 300 * time.Millisecond},
+		"behind a script":           {isWrapped: true, lasts: time.Second},
+		"a change has begun":        {event: creates},
+		"an action has begun":       {event: runtime.Event{Type: "action_start"}},
+		"a large plan starts again": {restart: true},
 	} {
-		h, l := closedLatch()
-		if row.failed != nil {
-			write(l, row.failed)
-		}
-		h.see(row.event, nil)
-		if h.hold(lifted, func() bool { return true }); (h.unrecorded != nil) != row.kills {
-			t.Errorf("%s: want killed %t", name, row.kills)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			h, l := closedLatch()
+			if !row.restart {
+				h.stop.Request(io.EOF)
+			}
+			go func() {
+				for _, err := range row.writes {
+					time.Sleep(300 * time.Millisecond)
+					write(l, err)
+				}
+			}()
+			h.see(row.event, nil)
+			began := time.Now()
+			for range 2 { // the next line waits no more
+				h.hold(lifted, func() bool { return !row.isWrapped })
+			}
+			if took := time.Since(began); took != row.lasts || (h.unrecorded != nil) != row.kills {
+				t.Errorf("%s: it took %s, and was killed for %v", name, took, h.unrecorded)
+			}
+		})
 	}
 }
