@@ -16,7 +16,7 @@ import (
 func noEnv(string) string { return "" }
 
 func TestOtherCommandsAreLeftAlone(t *testing.T) {
-	for _, line := range []string{"", "-version", "init -lock=false", "-chdir=x output -json", "workspace select plan", "-help apply", "apply -help", "plan -h", "applyx"} {
+	for _, line := range []string{"", "-version", "init -lock=false", "-chdir=x output -json", "workspace select plan", "-help apply", "-v apply", "-chdir apply", "-later output", "apply -help", "plan -h", "applyx"} {
 		if in, err := Parse(strings.Fields(line), noEnv); in.Op != "" || err != nil {
 			t.Errorf("%q is taken for %q: %v", line, in.Op, err)
 		}
@@ -53,10 +53,32 @@ func TestWhatIsNotUnderstood(t *testing.T) {
 	}
 }
 
+func TestEachSpellingOfChdir(t *testing.T) {
+	for global, needsNewTofu := range map[string]bool{
+		"-chdir=plan": false, "--chdir=plan": true, "-chdir plan": true, "--chdir plan": true, "-chdir=other -chdir=plan": true, "-chdir=plan -help=false": true,
+	} {
+		in, err := Parse(strings.Fields(global+" apply -auto-approve"), noEnv)
+		if err != nil || in.Op != naming.Apply || in.Dir != "plan" || in.NeedsNewTofu != needsNewTofu {
+			t.Errorf("%s gives %+v, %v", global, in, err)
+		}
+		if in, _ := Parse(strings.Fields(global+" state rm a.b"), noEnv); !in.EditsState {
+			t.Errorf("%s hides an edit of the state", global)
+		}
+	}
+}
+
+func TestUnknownGlobalFlagHidesNoOperation(t *testing.T) {
+	for _, global := range []string{"-later", "-later=value", "--later value", "---"} {
+		if in, err := Parse(strings.Fields(global+" apply -auto-approve"), noEnv); err == nil || in.Op != naming.Apply {
+			t.Errorf("%s gives %+v, %v", global, in, err)
+		}
+	}
+}
+
 func TestFlagsOfNewerRuntimes(t *testing.T) {
 	for flags, onlyAsGiven := range map[string]bool{
 		"-show-sensitive": false, "-consolidate-warnings=false": false, "-deprecation module:none": false, "-lint=all": false, "-minimal-refresh=false": false,
-		"-json-into events": true, "-suppress-forget-errors": true, "-minimal-refresh": true,
+		"-json-into events": true, "-suppress-forget-errors": true, "-minimal-refresh": true, "-policies=a --policies b": true,
 	} {
 		in, err := Parse(strings.Fields("apply "+flags+" plan"), noEnv)
 		if err != nil || in.SavedPlan != "plan" || in.OnlyAsGiven != onlyAsGiven || in.MinimalRefresh != (flags == "-minimal-refresh") {
