@@ -5,12 +5,14 @@ package recovery
 import (
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/stored/journal"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -64,15 +66,51 @@ func TestFirstWriteThatStaysRefusedChangesNothing(t *testing.T) {
 
 func TestStopDuringTheFirstHoldChangesNothing(t *testing.T) {
 	t.Parallel()
-	f, k, faults := withLedger(t, tools.Default(t, "tofu").Runtime)
-	faults.Harms(harness.When(writesJournal, harness.Fails))
-	l := f.Start(t, "apply")
-	l.Says(t, holds)
-	l.Signal(t, syscall.SIGTERM)
-	if o := l.Finish(t); o.Code != result.ExitRetry || k.Holder(t) != "" {
-		t.Errorf("want exit 3, and no lock\n%s", o)
+	for name, fate := range map[string]harness.Fate{"the write fails": harness.Fails, "the write hangs": harness.Hangs} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f, k, faults := withLedger(t, tools.Default(t, "tofu").Runtime)
+			faults.Harms(harness.When(writesJournal, fate))
+			l := f.Start(t, "apply")
+			if fate == harness.Fails {
+				l.Says(t, holds)
+			} else {
+				l.Await(t, "a write hangs", func() bool { return faults.Stalls() > 0 })
+			}
+			l.Signal(t, syscall.SIGTERM)
+			if o := l.Finish(t); o.Code != result.ExitRetry || k.Holder(t) != "" {
+				t.Errorf("want exit 3, and no lock\n%s", o)
+			}
+			f.wantLedger(t, "")
+		})
 	}
-	f.wantLedger(t, "")
+}
+
+// The journal stays at its first write that marks a provisioner ahead. The third provisioner starts after that write, and
+// the end of the fourth saves its object as complete.
+func TestKilledProvisionerThatWasMarkedAheadRunsAgain(t *testing.T) {
+	t.Parallel()
+	f, k, faults := harness.FaultyCluster(t, tools.Default(t, "terraform").Runtime)
+	f.Write(t, "main.tf", `
+variable "files" {}
+resource "terraform_data" "step" {
+  count = 4
+  provisioner "local-exec" { command = "cd ${var.files}; index=${count.index}; . ./script" }
+}`)
+	harness.Overwrite(t, f.Files+"/script", `mkdir first || mkdir second || { mkdir third && echo $index >slow && sleep 300; } || until [ -s slow ]; do sleep 0.1; done`)
+	isAhead := func(e journal.Entry) bool { return e.Provisioning && e.Status == journal.Planned }
+	faults.Harms(harness.When(func(r *http.Request) bool {
+		return writesJournal(r) && slices.ContainsFunc(k.Journal(t).Runs, func(run journal.Run) bool { return slices.ContainsFunc(run.Entries, isAhead) })
+	}, harness.Hangs))
+	l := f.Start(t, "apply", "--checkpoint", "--parallelism=2")
+	l.Await(t, "all four are saved", func() bool { return strings.Count(string(k.State(t)), "index_key") == 4 })
+	l.KillPod(t)
+	faults.WantHarmed(t)
+	faults.Harms(nil)
+
+	harness.Overwrite(t, f.Files+"/script", `[ $index != $(cat slow) ] || touch done`)
+	f.Must(t, 0, "apply", "--force-unlock", k.Holder(t))
+	harness.WantFile(t, f.Files+"/done", "")
 }
 
 // The hold keeps back the provisioner's command. That must not end in a race with the signal.
