@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/env.sh
-release=9ad90a2d
+release=22a30674
 packages=(launch lease lock metrics state state/backup state/chunks) # those with an example that the manual shows
 
 if ! git cat-file -e "$release^{commit}" 2>/dev/null; then
