@@ -130,3 +130,26 @@ func TestEviction(t *testing.T) {
 		})
 	}
 }
+
+// OpenTofu takes these spellings from 1.13 on. Any other runtime refuses them, and must change nothing under wrap either.
+func TestOtherSpellingsOfChdir(t *testing.T) {
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		for _, chdir := range []string{"--chdir=app", "-chdir app"} {
+			bare, s := newSite(t, runtime, scriptRepo("s3", twoFiles)), newSite(t, runtime, scriptRepo("s3", twoFiles))
+			bare.isBare = true
+			script := opening("s3") + "cd ..; $TF " + chdir + " apply -json -auto-approve -var-file=prod.tfvars"
+			code := bare.start(script).wait()
+			if code != 0 {
+				s.run(code, script).says("without recovery")
+				wantSame(t, "calls of the provider", bare.calls(), s.calls())
+				continue
+			}
+			reached, open := s.gate("before-create-second")
+			p := s.start(script)
+			reached(p)
+			p.awaitJournal(restsAt("probe_file.second"))
+			open()
+			p.ends(0).isProtected()
+		}
+	})
+}
