@@ -35,7 +35,7 @@ type loginFile struct {
 
 var logins = []login{
 	{
-		folder: "~/.aws", readers: []string{"awscc", "s3"}, providers: []string{"aws"},
+		folder: "~/.aws", readers: []string{"s3"}, providers: []string{"aws", "awscc"},
 		files: []loginFile{
 			{path: "~/.aws/credentials", namedBy: settings{[]string{"AWS_SHARED_CREDENTIALS_FILE"}, []string{"shared_credentials_files", "shared_credentials_file"}}},
 			{path: "~/.aws/config", namedBy: settings{[]string{"AWS_CONFIG_FILE"}, []string{"shared_config_files"}}, hasProfiles: true},
