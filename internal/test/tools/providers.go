@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/text/shell"
@@ -30,10 +31,20 @@ func Providers(tb testing.TB) string {
 	return lightMirror(tb, "providers")
 }
 
-// AWS is [Providers] for the aws and random providers.
+// AWS is [Providers] for the aws and random providers. The aws provider's log has truncated bodies, as it has from
+// version 6.70; see package awscut.
 func AWS(tb testing.TB) string {
 	tb.Helper()
-	return lightMirror(tb, "aws")
+	released, filter := Released(tb, "aws"), Build(tb, "./internal/test/awscut/filter")
+	return once(tb, released, func() (string, error) {
+		return writeStarters(released, func(program string) string {
+			if !strings.HasPrefix(filepath.Base(program), "terraform-provider-aws_") {
+				return plainStarter(program)
+			}
+			// Unlike a pipeline, this leaves the provider with the process ID that the runtime knows.
+			return "#!/bin/bash\nexec " + shell.Quote(program) + " 2> >(exec " + shell.Quote(filter) + " >/dev/null)\n"
+		})
+	})
 }
 
 // Clouds is [Providers] for the google, azurerm and helm providers.
@@ -77,10 +88,13 @@ func Released(tb testing.TB, name string) string {
 func lightMirror(tb testing.TB, name string) string {
 	tb.Helper()
 	released := Released(tb, name)
-	return once(tb, released, func() (string, error) { return writeStarters(released) })
+	return once(tb, released, func() (string, error) { return writeStarters(released, plainStarter) })
 }
 
-func writeStarters(released string) (mirror string, err error) {
+func plainStarter(program string) string { return "#!/bin/sh\nexec " + shell.Quote(program) + "\n" }
+
+// writeStarters writes a mirror with a script in place of each program of a released one.
+func writeStarters(released string, script func(program string) string) (mirror string, err error) {
 	mirror, err = TempDir("mirror")
 	if err != nil {
 		return "", err
@@ -94,7 +108,7 @@ func writeStarters(released string) (mirror string, err error) {
 		if err := os.MkdirAll(filepath.Dir(starter), 0o755); err != nil {
 			return "", err
 		}
-		if err := writeScript(starter, "#!/bin/sh\nexec "+shell.Quote(filepath.Join(released, program))+"\n"); err != nil {
+		if err := writeScript(starter, script(filepath.Join(released, program))); err != nil {
 			return "", err
 		}
 	}

@@ -12,7 +12,7 @@ import (
 var aws = Provider{
 	name:      "aws",
 	canonical: func(kind string) string { return strings.Replace(kind, "aws_alb", "aws_lb", 1) },
-	newReader: func(s *sink) reader { return &awsReader{sink: s, calls: waiting[*awsCall]{}} },
+	newReader: func(s *sink) reader { return &awsReader{sink: s, calls: waiting[*awsCall]{}, cut: waiting[*awsCall]{}} },
 	sure:      isSameType,
 	keys:      []string{"arn"},
 	unique: func(path, value string) bool {
@@ -65,7 +65,7 @@ var aws = Provider{
 		"aws_eks_cluster":             {"access_config.0.bootstrap_cluster_creator_admin_permissions", "bootstrap_self_managed_addons"},
 	},
 	statuses:        awsStatuses,
-	newStatusReader: func(s statuses) reader { return &awsStatusReader{statuses: s} },
+	newStatusReader: func(s statuses) reader { return &awsStatusReader{statuses: s, asked: waiting[string]{}} },
 	statusKeys:      awsStatusKeys,
 }
 

@@ -2,6 +2,7 @@ package provider
 
 import (
 	"cmp"
+	"maps"
 	"net/url"
 	"slices"
 	"strconv"
@@ -11,10 +12,14 @@ import (
 // awsCall is a logged create request that is waiting for its response.
 type awsCall struct {
 	awsType
+	kind        string
 	action      string
 	identifiers Attributes
 	name        string // the object's name, which is used if the log masks its ARN
 	sent        string // the request's body, to recognise values that the response only echoes
+	sentIsCut   bool   // the log has truncated that body
+	// unconfirmed has identifiers from the response that may only echo the truncated part of the request.
+	unconfirmed Attributes
 }
 
 // awsReader finds receipts in the AWS provider's log by pairing requests with their responses. The calls for one
@@ -22,6 +27,7 @@ type awsCall struct {
 type awsReader struct {
 	*sink
 	calls waiting[*awsCall]
+	cut   waiting[*awsCall] // by tf_req_id, the accepted calls with a truncated body, until their object is read
 	long  longEntry
 }
 
@@ -30,19 +36,24 @@ const (
 	awsAnswerTitle  = "HTTP Response Received"
 )
 
-func (a *awsReader) read(message string) {
-	title, _, _ := strings.Cut(message, ":")
-	f := a.long.join(message)
-	if f != nil {
-		title = f[titleField]
-	} else {
-		f = fieldsOf(message, title)
+// awsEntry has to be called with every message of the aws provider. It returns the title and the fields of the entry
+// that the message completes. The fields are nil if there is none.
+func (e *longEntry) awsEntry(message string) (title string, fields map[string]string) {
+	if fields = e.join(message); fields != nil {
+		return fields[titleField], fields
 	}
+	title, _, _ = strings.Cut(message, ":")
+	return title, fieldsOf(message, title)
+}
+
+func (a *awsReader) read(message string) {
+	title, f := a.long.awsEntry(message)
 	if f["tf_rpc"] != "ApplyResourceChange" {
 		return
 	}
 	switch title {
 	case awsRequestTitle:
+		a.completeFromRead(f)
 		a.sent(f)
 	case awsAnswerTitle:
 		a.answered(f)
@@ -64,11 +75,18 @@ func (a *awsReader) sent(f map[string]string) {
 	if !creates || f["tf_req_id"] == "" {
 		return
 	}
-	request, sent := awsRequest(f), f["http.request.body"]
+	request, isCut := awsRequest(f)
 	if action == "ChangeResourceRecordSets" && request.get("Action") != "CREATE" && request.get("Action") != "UPSERT" {
 		return
 	}
-	c := &awsCall{awsType: t, action: action, identifiers: Attributes{}, sent: strings.Clone(sent[:min(len(sent), maxSent)])}
+	if isCut {
+		request = request.ownFields()
+	}
+	sent := f["http.request.body"]
+	c := &awsCall{
+		awsType: t, kind: strings.Clone(f["tf_resource_type"]), action: action, identifiers: Attributes{},
+		sent: strings.Clone(sent[:min(len(sent), maxSent)]), sentIsCut: isCut,
+	}
 	c.name = strings.Clone(cmp.Or(request.get(strings.TrimPrefix(action, "Create")+"Name"), request.get("Name")))
 	c.note(request, func(p part) bool { return !p.picked() })
 	if f["tf_resource_type"] == "aws_security_group_rule" {
@@ -80,25 +98,25 @@ func (a *awsReader) sent(f map[string]string) {
 	a.calls.put(f["tf_req_id"]+action, c)
 }
 
-// awsRequest returns the fields of a request's body, path and query.
-func awsRequest(f map[string]string) body {
-	request := readBody(f["http.request.body"])
+// awsRequest returns the fields of a request's body, path and query, and whether the log has truncated the body.
+func awsRequest(f map[string]string) (request body, isCut bool) {
+	request, isCut = readBody(f["http.request.body"], actionOf(f))
 	if u, err := url.Parse(f["http.url"]); err == nil {
-		request.addForm(u.RawQuery)
+		request.addForm(u.RawQuery, actionOf(f))
 		steps := strings.Split(u.Path, "/")
 		for i := 1; i < len(steps); i++ {
-			request.add("/"+steps[i-1], steps[i], i)
+			request.add("/"+steps[i-1], field{value: steps[i], depth: i, own: true})
 		}
 		if strings.HasPrefix(f["tf_resource_type"], "aws_s3_") {
 			bucket, _, inHost := strings.Cut(u.Host, ".s3.")
 			if !inHost && len(steps) > 1 {
 				bucket = steps[1]
 			}
-			request.add("bucket", cmp.Or(f["aws.s3.bucket"], bucket), -1)
-			request.add("key", f["aws.s3.key"], -1)
+			request.add("bucket", field{value: cmp.Or(f["aws.s3.bucket"], bucket), depth: -1, own: true})
+			request.add("key", field{value: f["aws.s3.key"], depth: -1, own: true})
 		}
 	}
-	return request
+	return request, isCut
 }
 
 func (a *awsReader) answered(f map[string]string) {
@@ -110,21 +128,43 @@ func (a *awsReader) answered(f map[string]string) {
 	if !creates || !strings.HasPrefix(f["http.status_code"], "2") {
 		return
 	}
-	answer := readBody(f["http.response.body"])
-	// PutTargets reports a failure with HTTP status 200
-	if c.action == "PutTargets" && answer.get("ErrorCode") != "" {
+	answer, isCut := readBody(f["http.response.body"], c.action)
+	// PutTargets reports a failure with HTTP status 200. Only such an answer can be long.
+	if c.action == "PutTargets" && (answer.get("ErrorCode") != "" || isCut) {
 		return
 	}
+	if isCut {
+		answer = answer.ownFields()
+	}
+	c.noteResponse(answer)
+	a.accept(f["tf_req_id"], c.kind, c.whole())
+	if isCut || c.sentIsCut {
+		a.cut.put(f["tf_req_id"], c)
+	}
+}
+
+// noteResponse records the identifiers that the response of an accepted call has.
+func (c *awsCall) noteResponse(answer body) {
 	noun, isCreate := strings.CutPrefix(c.action, "Create")
-	_, listed := awsTypes[f["tf_resource_type"]]
+	_, listed := awsTypes[c.kind]
+	// The ARN is found by its name alone, so it may be that of a nested object, such as a role. Only a whole request
+	// would show that.
+	withARN := answer
+	if c.sentIsCut {
+		withARN = answer.ownFields()
+	}
+	if c.sentIsCut && !listed {
+		c.noteUnconfirmed(withARN, noun)
+		return
+	}
 	c.note(answer, func(p part) bool { return p.picked() || isCreate && listed }) // the log may have cut the name from the request
 	if isCreate {
-		c.noteAnswer("arn", cmp.Or(answer.get(noun+"Arn"), answer.get("Arn")))
+		c.noteAnswer("arn", cmp.Or(withARN.get(noun+"Arn"), withARN.get("Arn")))
+		c.name = cmp.Or(c.name, strings.Clone(withARN.get(noun+"Name")))
 	}
-	if field, listed := awsIdentityFields[f["tf_resource_type"]]; listed {
-		c.noteAnswer(identityPaths[f["tf_resource_type"]][0], answer.get(field))
+	if field, listed := awsIdentityFields[c.kind]; listed {
+		c.noteAnswer(identityPaths[c.kind][0], answer.get(field))
 	}
-	a.accept(f["tf_req_id"], strings.Clone(f["tf_resource_type"]), c.whole())
 }
 
 // awsUniqueNames lists the calls whose object is imported by its ARN, but also has a name that is unique in its account
@@ -139,18 +179,21 @@ func (c *awsCall) whole() Attributes {
 	for _, p := range c.id.parts() {
 		anyPlan[p.attribute] = fromPlan
 	}
-	id := c.id.fill(c.identifiers, anyPlan)
+	identifiers := maps.Clone(c.identifiers) // the receipt keeps them, and the call may get more
+	id := c.id.fill(identifiers, anyPlan)
 	if isMasked(id) && slices.Contains(awsUniqueNames, c.action) {
 		id = c.name
-		c.identifiers["name"] = c.name
+		identifiers["name"] = c.name
 	}
-	if id == "" || isMasked(id) {
+	unset := c.id.unset(identifiers)
+	mayLackPart := c.sentIsCut && len(unset) > 0 // the ID without that part would be another object's
+	if id == "" || isMasked(id) || mayLackPart {
 		return nil
 	}
-	for _, attribute := range c.id.unset(c.identifiers) {
-		c.identifiers[attribute] = ""
+	for _, attribute := range unset {
+		identifiers[attribute] = ""
 	}
-	return c.identifiers
+	return identifiers
 }
 
 // picked reports whether AWS picks the value of this part of an import ID, so that only the response has it.
@@ -176,11 +219,15 @@ func (c *awsCall) note(b body, wanted func(part) bool) {
 // noteAnswer records an identifier that AWS has picked, from the response. It ignores a value that also occurs in the
 // request, because that value names another object, such as the source of a replica.
 func (c *awsCall) noteAnswer(attribute, value string) {
-	sent := strings.ToLower(c.sent)
-	repeats := func(text string) bool { return strings.Contains(sent, strings.ToLower(text)) }
-	if value != "" && c.identifiers[attribute] == "" && !repeats(value) && !repeats(url.QueryEscape(value)) {
+	if value != "" && c.identifiers[attribute] == "" && !repeats(c.sent, value) {
 		c.identifiers[attribute] = strings.Clone(value)
 	}
+}
+
+// repeats reports whether the text of a request has a value, in any case, and escaped or not.
+func repeats(request, value string) bool {
+	has := func(text string) bool { return strings.Contains(strings.ToLower(request), strings.ToLower(text)) }
+	return has(value) || has(url.QueryEscape(value))
 }
 
 // noteRule records the direction and the sources of a security group rule as identifiers of the call.
@@ -206,7 +253,7 @@ func (c *awsCall) noteRule(request body) {
 	default:
 		c.identifiers["source_security_group_id"] = source
 	}
-	if request.get("Version") == "" { // Version is the last field, so the log has truncated the request
+	if c.sentIsCut { // some sources may be missing
 		delete(c.identifiers, "security_group_id")
 	}
 }

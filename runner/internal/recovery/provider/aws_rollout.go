@@ -5,26 +5,40 @@ import "strings"
 const ecsService = "aws_ecs_service"
 
 // ecsServiceStatus says whether a service has reached its steady state.
+//
+// The log usually truncates a service within its long list of events. That list follows the deployments and the
+// desiredCount, and hides the service's runningCount and status. The primary deployment has a runningCount too. The
+// status may be missed, because the provider returns no service that is not ACTIVE.
 func ecsServiceStatus(service *element) Status {
-	if !service.whole || service.get("status") != "ACTIVE" {
+	if service.shows("status") && service.get("status") != "ACTIVE" {
 		return Status{}
 	}
 	deployments := service.all("deployments.*")
-	rollout := ""
+	primary := &element{}
 	for _, deployment := range deployments {
 		if deployment.get("status") == "PRIMARY" {
-			rollout = deployment.get("rolloutState")
+			primary = deployment
 		}
 	}
-	running := service.count("runningCount")
+	counted := service
+	if !service.shows("runningCount") {
+		counted = primary
+	}
+	rollout := primary.get("rolloutState")
+	running := counted.count("runningCount")
 	desired := service.count("desiredCount")
+	hasCounts := counted.shows("runningCount") && service.shows("desiredCount")
 	switch {
 	case rollout == "FAILED":
 		return Status{Failed, "its deployment has failed"}
-	case running != desired:
+	case !service.whole && !primary.whole:
+		return Status{}
+	case hasCounts && running != desired:
 		return tooFew(running, desired, "tasks are running")
 	case len(deployments) > 1 || rollout == "IN_PROGRESS":
 		return Status{Busy, "its deployment has not ended"}
+	case !hasCounts || !service.shows("deployments"):
+		return Status{}
 	}
 	return Status{Ready, "it is steady"}
 }
@@ -39,24 +53,31 @@ func isTaskDefinition(actual, planned string) bool {
 }
 
 // autoscalingStatus says whether an autoscaling group has as many healthy instances as it should. It returns the zero
-// Status if the log has truncated the response.
+// Status if the log has truncated too much of the group to tell.
 func autoscalingStatus(group *element) Status {
-	if !group.whole {
+	if !group.shows("DesiredCapacity") || !group.shows("MinSize") {
 		return Status{}
 	}
-	healthy := 0
+	healthy, isStarting := 0, false
 	for _, instance := range group.all("Instances.member") {
-		if instance.get("LifecycleState") == "InService" && strings.EqualFold(instance.get("HealthStatus"), "Healthy") {
+		state := instance.get("LifecycleState")
+		isStarting = isStarting || strings.HasPrefix(state, "Pending")
+		if state == "InService" && strings.EqualFold(instance.get("HealthStatus"), "Healthy") {
 			healthy += max(instance.count("WeightedCapacity"), 1)
 		}
 	}
 	desired := max(group.count("DesiredCapacity"), group.count("MinSize"))
 	unit := group.get("DesiredCapacityType")
+	// A truncated group may hide healthy instances, or that it counts in another unit. Its count would then stay too low
+	// for ever, whereas the start of an instance ends.
+	isCounted := group.shows("Instances") && (group.shows("DesiredCapacityType") || isStarting)
 	switch {
 	case unit != "" && unit != "units": // such as vcpu, which the answer does not give for an instance
 		return Status{}
-	case healthy < desired:
+	case healthy >= desired:
+		return Status{Ready, "it has its capacity"}
+	case isCounted:
 		return tooFew(healthy, desired, "instances are healthy")
 	}
-	return Status{Ready, "it has its capacity"}
+	return Status{}
 }

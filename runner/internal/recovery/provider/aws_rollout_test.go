@@ -21,11 +21,6 @@ var readyAnswers = map[string]string{
 	"aws_ecs_service": steadyService, "aws_autoscaling_group": fullGroup, "aws_lambda_function": functionAfterUpdate, "aws_dynamodb_table": activeTable,
 }
 
-func statusIn(kind, answer string, planned provider.Attributes) provider.Status {
-	read := provider.Attributes{"arn": "arn:s", "task_definition": "shop:2"}
-	return readStatuses(awsCall(kind, "Describe", "", answer)).Awaited(kind, read, planned)
-}
-
 func TestStatusOfAnUpdateOnAWS(t *testing.T) {
 	for _, tt := range []struct {
 		kind, old, new string
@@ -58,19 +53,13 @@ func TestStatusOfAnUpdateOnAWS(t *testing.T) {
 		if name, value, isSet := strings.Cut(tt.argument, "="); isSet {
 			planned[name] = value
 		}
-		if got := statusIn(tt.kind, strings.Replace(readyAnswers[tt.kind], tt.old, tt.new, 1), planned); got.Phase != tt.want {
+		log := awsCall(tt.kind, "Describe", "", strings.Replace(readyAnswers[tt.kind], tt.old, tt.new, 1))
+		status := func(l *provider.Log) provider.Status {
+			return l.Awaited(tt.kind, provider.Attributes{"arn": "arn:s", "task_definition": "shop:2"}, planned)
+		}
+		if got := status(readStatuses(log)); got.Phase != tt.want {
 			t.Errorf("%+v: %+v", tt, got)
 		}
-	}
-}
-
-// A count from a part of an answer would make a run wait for an object that is ready.
-func TestNoCutAnswerMakesARolloutBusy(t *testing.T) {
-	for kind, answer := range readyAnswers {
-		for n := range len(answer) {
-			if got := statusIn(kind, answer[:n]+"[truncated...]", provider.Attributes{"task_definition": "shop"}); got.Phase == provider.Busy {
-				t.Errorf("%s: %+v", answer[:n], got)
-			}
-		}
+		wantSameOrUnread(t, log, status)
 	}
 }

@@ -2,6 +2,7 @@ package provider
 
 import (
 	"cmp"
+	"path"
 	"strings"
 )
 
@@ -26,7 +27,7 @@ var (
 	}
 
 	loadBalancerStatus = statusRule{
-		object: "*.*.LoadBalancers.member", key: "LoadBalancerArn", name: "LoadBalancerName",
+		object: "*.*.LoadBalancers.member", key: "LoadBalancerArn", name: "LoadBalancerName", asked: "LoadBalancerArns.member.1",
 		member: statusField{"State.Code", "provisioning", "active", "failed", ""},
 	}
 )
@@ -34,7 +35,7 @@ var (
 var awsStatuses = map[string]statusRule{
 	"aws_alb": loadBalancerStatus,
 	"aws_autoscaling_group": {
-		object: "*.*.AutoScalingGroups.member", key: "AutoScalingGroupARN", name: "AutoScalingGroupName",
+		object: "*.*.AutoScalingGroups.member", key: "AutoScalingGroupARN", name: "AutoScalingGroupName", asked: "AutoScalingGroupNames.member.1",
 		rollout: autoscalingStatus, waitsIf: "wait_for_capacity_timeout",
 	},
 	"aws_cloudfront_distribution": {
@@ -54,7 +55,7 @@ var awsStatuses = map[string]statusRule{
 		},
 	},
 	ecsService: {
-		object: "services.*", key: "serviceArn", name: "serviceName",
+		object: "services.*", key: "serviceArn", name: "serviceName", asked: "services.*",
 		rollout: ecsServiceStatus, waitsIf: "wait_for_steady_state",
 	},
 	"aws_eks_cluster":         eksStatus,
@@ -72,7 +73,7 @@ var awsStatuses = map[string]statusRule{
 	},
 	"aws_instance": {attributes: []statusField{{"instance_state", "pending stopping", "running", "", ""}}},
 	"aws_lambda_function": {
-		object: "Configuration", key: "FunctionArn", name: "FunctionName",
+		object: "Configuration", key: "FunctionArn", name: "FunctionName", asked: "/functions",
 		member:   statusField{"State", "Pending", "Active", "Failed", ""},
 		updating: []statusField{{path: "LastUpdateStatus", busy: "InProgress", degraded: "Failed"}},
 	},
@@ -86,7 +87,7 @@ var awsStatuses = map[string]statusRule{
 		member: statusField{"state", "pending", "available", "failed", ""},
 	},
 	"aws_opensearch_domain": {
-		object: "DomainStatus", key: "ARN", name: "DomainName",
+		object: "DomainStatus", key: "ARN", name: "DomainName", asked: "/domain",
 		member:   statusField{"Processing", "true", "false", "", ""},
 		updating: []statusField{{path: "UpgradeProcessing", busy: "true"}},
 		awaited:  []string{"Endpoint", "EndpointV2", "Endpoints.*"},
@@ -119,33 +120,53 @@ func awsStatusKeys(kind string, o Attributes) []string {
 // awsStatusReader takes statuses from the answers to the reads of resources.
 type awsStatusReader struct {
 	statuses statuses
+	asked    waiting[string] // by tf_req_id and action, the name or the ARN of the object that a request has asked for
 	long     longEntry
 }
 
 func (a *awsStatusReader) read(message string) {
-	f := a.long.join(message)
-	if f[titleField] != awsAnswerTitle {
-		f = fieldsOf(message, awsAnswerTitle)
-	}
+	title, f := a.long.awsEntry(message)
 	kind := f["tf_resource_type"]
 	rule := awsStatuses[kind]
-	if rule.key == "" || f["http.status_code"] != "200" {
+	call := f["tf_req_id"] + actionOf(f)
+	switch {
+	case rule.key == "":
+	case title == awsRequestTitle:
+		request, _ := awsRequest(f)
+		a.asked.put(call, strings.Clone(request.ownFields().get(cmp.Or(rule.asked, rule.name))))
+	case title == awsAnswerTitle && f["http.status_code"] == "200":
+		asked, _ := a.asked.take(call)
+		for _, object := range parseDocument(f["http.response.body"]).all(rule.object) {
+			key, name := rule.identify(object, asked)
+			a.store(kind, f["aws.region"], key, name, rule.statusOf(object))
+		}
+	}
+}
+
+// identify returns the unique ID and the name of an object in an answer. If the log has cut the ID off, the request has
+// to name the object: asked is the ARN or the name that it has asked for, or "".
+func (r statusRule) identify(object *element, asked string) (key, name string) {
+	key, name = object.get(r.key), object.get(r.name)
+	switch {
+	case object.whole:
+		return key, name
+	case strings.HasPrefix(asked, "arn:"):
+		return cmp.Or(key, asked), cmp.Or(name, path.Base(asked))
+	}
+	return key, cmp.Or(name, asked)
+}
+
+func (a *awsStatusReader) store(kind, region, key, name string, status Status) {
+	if key != "" && !isMasked(key) {
+		a.statuses.put(awsStatusKey(kind, key), status)
 		return
 	}
-	for _, object := range parseDocument(f["http.response.body"]).all(rule.object) {
-		status := rule.statusOf(object)
-		key := object.get(rule.key)
-		if key != "" && !isMasked(key) {
-			a.statuses.put(awsStatusKey(kind, key), status)
-			continue
-		}
-		// The log has masked the ARN, so the status is stored under the region and the name. Another account can have
-		// an object of that name too, so the status counts only while all responses agree.
-		key = awsStatusKey(kind, f["aws.region"], object.get(rule.name))
-		earlier, held := a.statuses[key]
-		if held && earlier.Phase != status.Phase {
-			status = Status{}
-		}
-		a.statuses.put(key, status)
+	// The log has masked the ARN or cut it off, so the status is stored under the region and the name. Another account
+	// can have an object of that name too, so the status counts only while all responses agree.
+	key = awsStatusKey(kind, region, name)
+	earlier, held := a.statuses[key]
+	if held && earlier.Phase != status.Phase {
+		status = Status{}
 	}
+	a.statuses.put(key, status)
 }

@@ -13,13 +13,16 @@ type element struct {
 	name, text string
 	children   []*element
 	number     int  // the value of a JSON number; text is then empty
-	whole      bool // this object or list is complete, and not truncated
+	whole      bool // this element is complete, and not truncated
 }
 
 // parseDocument parses JSON or XML. The log may have truncated the text, so it returns as much as it can read.
 func parseDocument(text string) *element {
 	if strings.HasPrefix(text, "<") {
 		return parseXML(text)
+	}
+	if start, isCut := strings.CutSuffix(strings.TrimSpace(text), cutMark); isCut {
+		text = strings.TrimRight(start, "0123456789") // the start of a number would look like a whole one
 	}
 	root := &element{}
 	root.readJSON(json.NewDecoder(strings.NewReader(text)))
@@ -58,8 +61,13 @@ func (e *element) get(path string) string {
 	return found[0].text
 }
 
-// count returns the integer at a path, or 0. A truncated number looks like a valid one, so the caller has to check
-// e.whole first.
+// shows reports whether the log shows all that a member of e holds, or that e has no such member.
+func (e *element) shows(member string) bool {
+	found := e.all(member)
+	return e.whole || len(found) == 1 && found[0].whole
+}
+
+// count returns the integer at a path, or 0. The caller has to check with [element.shows] that it is not truncated.
 func (e *element) count(path string) int {
 	found := e.all(path)
 	if len(found) != 1 {
@@ -89,14 +97,19 @@ func (e *element) readJSON(d *json.Decoder) bool {
 				}
 				name, _ = key.(string)
 			}
-			if !e.addChild(name).readJSON(d) {
-				return false
+			child := e.addChild(name)
+			if child.readJSON(d) {
+				continue
 			}
+			if len(child.children) == 0 { // the text may have ended before it, so it must not count as an item of a list
+				e.children = e.children[:len(e.children)-1]
+			}
+			return false
 		}
 		_, err = d.Token()
-		e.whole = err == nil
 	}
-	return err == nil
+	e.whole = err == nil
+	return e.whole
 }
 
 // xmlTag matches a tag with the text before it.

@@ -77,27 +77,36 @@ type statusRule struct {
 	key      string        // the field with the object's globally unique ID
 	marker   string        // a field that tells this type from other services' objects, if key does not name the service
 	name     string        // the field with the resource's ID or name, which is used if the log masks key
+	asked    string        // the field of the request that names the object, unless that is called as name is
 	awaited  []string      // the object is only ready once one of these fields is set
 	// rollout takes the place of member for a type that is ready once enough of its tasks or machines run.
 	rollout func(object *element) Status
 }
 
-// statusOf returns the status of an object in an answer.
+// statusOf returns the status of an object in an answer. If the log has truncated the object, it is ready only if every
+// field that could say otherwise is shown.
 func (r statusRule) statusOf(object *element) Status {
 	if r.rollout != nil {
 		return r.rollout(object)
 	}
 	status := r.member.status(object.get(r.member.path))
-	if status.Phase != Ready {
+	isHidden := func(path string) bool {
+		member, _, _ := strings.Cut(path, ".")
+		return !object.shows(member)
+	}
+	if status.Phase != Ready && !isHidden(r.member.path) {
 		return status
 	}
 	isSet := func(path string) bool {
 		return slices.ContainsFunc(object.all(path), func(e *element) bool { return e.text != "" })
 	}
-	if len(r.awaited) > 0 && !slices.ContainsFunc(r.awaited, isSet) {
+	isAwaiting := len(r.awaited) > 0 && !slices.ContainsFunc(r.awaited, isSet)
+	if isAwaiting && object.whole {
 		return Status{Busy, r.awaited[0] + " is missing"}
 	}
+	mayBeBusy := isAwaiting || isHidden(r.member.path)
 	for _, field := range r.updating {
+		mayBeBusy = mayBeBusy || isHidden(field.path)
 		for _, member := range object.all(field.path) {
 			update := field.status(member.text)
 			switch update.Phase {
@@ -107,6 +116,9 @@ func (r statusRule) statusOf(object *element) Status {
 				status = update
 			}
 		}
+	}
+	if mayBeBusy {
+		return Status{}
 	}
 	return status
 }

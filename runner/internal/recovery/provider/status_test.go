@@ -18,14 +18,16 @@ func readStatuses(text string) *provider.Log {
 
 func TestAPlanShowsTheStatusOfEachObject(t *testing.T) {
 	for _, name := range []string{"aws-slow", "google-slow"} {
-		log := readStatuses(recorded(t, name+"-plan.log"))
-		for at, o := range recordedObjects(t, name) {
-			want := provider.Unread
-			if provider.HasStatus(address.Type(at)) {
-				want = provider.Ready
-			}
-			if got := log.Status(address.Type(at), o); got.Phase != want {
-				t.Errorf("%s: %+v, want phase %d", at, got, want)
+		for _, text := range withCut(recorded(t, name+"-plan.log")) {
+			log := readStatuses(text)
+			for at, o := range recordedObjects(t, name) {
+				want := provider.Unread
+				if provider.HasStatus(address.Type(at)) {
+					want = provider.Ready
+				}
+				if got := log.Status(address.Type(at), o); got.Phase != want {
+					t.Errorf("%s: %+v, want phase %d", at, got, want)
+				}
 			}
 		}
 	}
@@ -51,9 +53,10 @@ func TestStatusInARecordedPlan(t *testing.T) {
 		{"an error", "google_redis_instance.shop", "200 OK", "404 Not Found", provider.Unread},
 	} {
 		name := provider.Of(tt.at).Name() + "-slow"
-		log := readStatuses(strings.ReplaceAll(recorded(t, name+"-plan.log"), tt.old, tt.new))
-		if got := log.Status(address.Type(tt.at), recordedObjects(t, name)[tt.at]); got.Phase != tt.want {
-			t.Errorf("%s, %s: %+v, want phase %d", tt.at, tt.name, got, tt.want)
+		for _, log := range withCut(strings.ReplaceAll(recorded(t, name+"-plan.log"), tt.old, tt.new)) {
+			if got := readStatuses(log).Status(address.Type(tt.at), recordedObjects(t, name)[tt.at]); got.Phase != tt.want {
+				t.Errorf("%s, %s: %+v, want phase %d", tt.at, tt.name, got, tt.want)
+			}
 		}
 	}
 }
@@ -168,10 +171,14 @@ func TestADomainIsReadyOnlyWithItsEndpoint(t *testing.T) {
 		`"Endpoint": "a.test"`:           provider.Ready,
 		`"Endpoints": {"vpc": "a.test"}`: provider.Ready,
 	} {
-		log := readStatuses(awsCall("aws_opensearch_domain", "DescribeDomain", "", `{"DomainStatus": {"ARN": "arn:d", `+endpoint+`, "Processing": false}}`))
-		if got := log.Status("aws_opensearch_domain", provider.Attributes{"arn": "arn:d"}); got.Phase != want {
+		log := awsCall("aws_opensearch_domain", "DescribeDomain", "", `{"DomainStatus": {"ARN": "arn:d", "Processing": false, `+endpoint+`}}`)
+		status := func(l *provider.Log) provider.Status {
+			return l.Status("aws_opensearch_domain", provider.Attributes{"arn": "arn:d"})
+		}
+		if got := status(readStatuses(log)); got.Phase != want {
 			t.Errorf("%s: %+v, want phase %d", endpoint, got, want)
 		}
+		wantSameOrUnread(t, log, status)
 	}
 }
 
