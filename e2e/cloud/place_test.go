@@ -55,9 +55,22 @@ func TestRetryInAnotherAccountKeepsTheJournal(t *testing.T) {
 	s.wantConverged(t, o, 3)
 }
 
+func TestOwnRegionOfSTSHidesNoWrongRegion(t *testing.T) {
+	s := newSite(t, "tofu", strings.Replace(provider, "}", `sts_region = "us-west-2"`+"\n}", 1)+threeParameters)
+	s.Must(t, 0, "apply")
+	s.wantWrongPlace(t, "AWS_REGION=eu-west-1", "apply", "region is eu-west-1, but was "+mototest.Region)
+}
+
 func TestLoginForAnotherSubscription(t *testing.T) {
+	t.Parallel()
 	const other = "00000000-0000-0000-0000-000000000002"
-	s := newState(t, "tofu", `
+	for name, row := range map[string]struct{ variable, want string }{
+		"azurerm 4": {"ARM_FIVEPOINTZERO_BETA=false", "the azurerm subscription is " + other},
+		// The pinned version then starts as version 5 does, without a request that names the subscription.
+		"azurerm 5": {"ARM_FIVEPOINTZERO_BETA=true", "the azurerm configured subscription is " + other},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newState(t, "tofu", `
 provider "azurerm" {
   features {}
 }
@@ -68,15 +81,18 @@ resource "azurerm_route" "a" {
   address_prefix      = "10.0.0.0/8"
   next_hop_type       = "None"
 }`)
-	cloud, env := startResourceManager(t)
-	cloud.settle()
-	for _, id := range []string{"00000000-0000-0000-0000-000000000001", other} {
-		cloud.objects["/subscriptions/"+id+"/providers"] = document{"value": []byte("[]")}
+			cloud, env := startResourceManager(t)
+			cloud.settle()
+			for _, id := range []string{"00000000-0000-0000-0000-000000000001", other} {
+				cloud.objects["/subscriptions/"+id+"/providers"] = document{"value": []byte("[]")}
+			}
+			s.Env = append(s.Env, slices.DeleteFunc(env, func(pair string) bool { return strings.Contains(pair, "ENHANCED_VALIDATION") })...)
+			s.Env = append(s.Env, row.variable)
+			s.Must(t, 0, "apply")
+			s.wantWrongPlace(t, "ARM_SUBSCRIPTION_ID="+other, "apply", row.want)
+			s.Must(t, 0, "destroy")
+		})
 	}
-	s.Env = append(s.Env, slices.DeleteFunc(env, func(pair string) bool { return strings.Contains(pair, "ENHANCED_VALIDATION") })...)
-	s.Must(t, 0, "apply")
-	s.wantWrongPlace(t, "ARM_SUBSCRIPTION_ID="+other, "apply", "the azurerm subscription is "+other)
-	s.Must(t, 0, "destroy")
 }
 
 func TestDestroyInAWipedProject(t *testing.T) {

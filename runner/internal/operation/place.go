@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/captf/captf-runner/internal/proc"
 	"github.com/captf/captf-runner/internal/runtime"
@@ -28,6 +29,8 @@ import (
 type placeCheck struct {
 	// before is the record as the run has found it.
 	before approval.Whereabouts
+	// configured has the places that are known before any provider has started.
+	configured placement.Configured
 	// read has the addresses that the latest plan or apply has refreshed.
 	read map[string]bool
 	// hasPassed is true once a plan has given no reason for doubt, or somebody has approved the plan with its doubt.
@@ -36,6 +39,30 @@ type placeCheck struct {
 	hasMany       bool
 	askedForPlan  bool // the run has set plansFirst
 	splitsDestroy bool // see [Operation.destroyAfterVerdict]
+	saidUnshown   bool // see [Operation.sayUnshownPlaces]
+}
+
+// openPlaceCheck reads the recorded places and the configured ones, before the run starts any provider.
+func (o *Operation) openPlaceCheck() {
+	o.place.before = o.Resumption.Whereabouts()
+	if o.guardsPlace() {
+		o.place.configured = o.Root.ConfiguredPlaces()
+		o.Recorder.Places.Configure(o.place.configured)
+	}
+}
+
+// sayUnshownPlaces says once which places of a login the run could not check. Call it after the providers have started.
+func (o *Operation) sayUnshownPlaces() {
+	var providers []string
+	for _, source := range o.Dir.Providers() {
+		providers = append(providers, path.Base(source))
+	}
+	unshown := o.place.configured.Unshown(providers, o.Recorder.Places.Places())
+	if len(unshown) > 0 && !o.place.saidUnshown {
+		o.place.saidUnshown = true
+		o.Steps.Console.Info("the run could not check that the login is for the right place, because neither the providers' log nor the configuration shows the " +
+			strings.Join(unshown, " or the "))
+	}
 }
 
 // guardsPlace is false under wrap, where the caller decides which commands run.
@@ -56,7 +83,7 @@ func (o *Operation) needsPlaceCheck(ctx context.Context) bool {
 	switch {
 	case !o.guardsPlace() || o.place.hasPassed:
 		return false
-	case before.Strayed != "":
+	case before.Strayed != "", placement.Places(before.Places).HaveMoved(o.place.configured.Places):
 		return true
 	// A script may not pass on the signal that halts an apply. A place that has moved once would probably halt it again.
 	case o.Op == naming.Apply:
@@ -122,6 +149,7 @@ func (o *Operation) judgePlace(ctx context.Context, file string) (doubt placemen
 	if !o.guardsPlace() {
 		return doubt, nil
 	}
+	o.sayUnshownPlaces()
 	f := placement.Facts{Recorded: o.place.before.Places, Seen: o.Recorder.Places.Places(), CountsLosses: o.countsLosses()}
 	if strayed := o.place.before.Strayed; strayed != "" {
 		doubt.Why = "an earlier apply may have saved the state of the wrong place (" + strayed + ")"

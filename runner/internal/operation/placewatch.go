@@ -133,6 +133,9 @@ func (o *Operation) judgeApplied(ctx context.Context, out step.Outcome, err erro
 
 // recordPlaces records where an apply or a destroy works that is about to begin, or has ended.
 func (o *Operation) recordPlaces(ctx context.Context, hasSucceeded bool) {
+	if !o.place.hasPassed { // otherwise the verdict has said it
+		o.sayUnshownPlaces()
+	}
 	old, seen := o.Resumption.Whereabouts(), o.Recorder.Places.Places()
 	places := placement.Places(old.Places).ReplacedBy(seen)
 	isTargeted := len(o.Steps.Args.Targets) > 0

@@ -4,7 +4,7 @@
 // The package uses these words:
 //
 //   - A place is an account, a region, a subscription, a project or an API server. The providers' debug log names them,
-//     but does not say which provider configuration works in which.
+//     but does not say which provider configuration works in which. Where the log is silent, see [Configured].
 //   - The places of a kind have moved if a recorded one is gone, and a new one has come. One without the other is a
 //     configuration less, or one more.
 //   - An object is lost if a refresh does not find it, or finds it with another UID.
@@ -28,9 +28,16 @@ const (
 	Subscription = "azurerm subscription"
 	Project      = "google project"
 	Server       = "kubernetes server"
+
+	// These come from the configuration, and the others from the log.
+	ConfiguredRegion       = "aws configured region"
+	ConfiguredSubscription = "azurerm configured subscription"
 )
 
-var kinds = []string{Account, Region, Subscription, Project, Server}
+var (
+	loggedKinds = []string{Account, Region, Subscription, Project, Server}
+	kinds       = append(slices.Clip(loggedKinds), ConfiguredRegion, ConfiguredSubscription)
+)
 
 // Places has the sorted places of each kind. Its lists are never changed.
 type Places map[string][]string
@@ -85,14 +92,32 @@ func (p Places) moves(now Places, ofKinds []string) (all []move) {
 	return all
 }
 
-// areAllIn reports whether p has places of a provider, and now has each of them too.
+// areAllIn reports whether p has each kind of place of a provider, and now has each of those places too.
 func (p Places) areAllIn(now Places, provider string) bool {
-	own := kindsOf(provider)
-	return p.has(provider) && !slices.ContainsFunc(own, func(kind string) bool { return len(without(p[kind], now[kind])) > 0 })
+	for _, kind := range loggedKindsOf(provider) {
+		shared := p.sharedSources(now, kind)
+		isGone := func(source string) bool { return len(without(p[source], now[source])) > 0 }
+		if len(shared) == 0 || slices.ContainsFunc(shared, isGone) {
+			return false
+		}
+	}
+	return IsKnown(provider)
 }
 
-func (p Places) has(provider string) bool {
-	return slices.ContainsFunc(kindsOf(provider), func(kind string) bool { return len(p[kind]) > 0 })
+// hasUnseen reports whether p has a kind of place of a provider, for which now has nothing to compare it with.
+func (p Places) hasUnseen(now Places, provider string) bool {
+	return slices.ContainsFunc(loggedKindsOf(provider), func(kind string) bool {
+		return len(p.sharedSources(p, kind)) > 0 && len(p.sharedSources(now, kind)) == 0
+	})
+}
+
+// sharedSources returns those of [sourcesOf] a kind of which both p and now have places.
+func (p Places) sharedSources(now Places, kind string) []string {
+	return slices.DeleteFunc(sourcesOf(kind), func(source string) bool { return len(p[source]) == 0 || len(now[source]) == 0 })
+}
+
+func loggedKindsOf(provider string) []string {
+	return slices.DeleteFunc(kindsOf(provider), func(kind string) bool { return !slices.Contains(loggedKinds, kind) })
 }
 
 func without(all, some []string) []string {

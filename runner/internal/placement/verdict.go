@@ -68,7 +68,7 @@ func (f Facts) judge(c configuration) Doubt {
 
 // isInIDs reports whether a kind of place is that of the login, and objects name it. Google's log names only the
 // projects of the objects themselves.
-func isInIDs(kind string) bool { return kind == Account || kind == Region || kind == Subscription }
+func isInIDs(kind string) bool { return kind != Project && kind != Server }
 
 // Applied is what the events of an apply show, whose plan nobody could judge before it was carried out.
 type Applied struct {
@@ -104,7 +104,7 @@ type Create struct {
 
 // IsUnseen reports whether it is known where the create was made, but not where its provider works now.
 func (c Create) IsUnseen(seen Places) bool {
-	return c.Places.has(providerOf(c.Address)) && !seen.has(providerOf(c.Address))
+	return c.Places.hasUnseen(seen, providerOf(c.Address))
 }
 
 // JudgeCreates gives the verdict on a recovery. In another place it would take a create for absent, or a stranger's

@@ -59,12 +59,16 @@ func inAWS(account string, regions ...string) Places {
 	return Places{Account: {account}, Region: regions}
 }
 
+func withOwnSTS(region string) Places { return Places{Account: {"111"}, ConfiguredRegion: {region}} }
+
 func TestJudge(t *testing.T) {
 	const apply, destroy = false, true
 	a, b, home := servers("a"), servers("b"), inAWS("111", "us-east-1")
 	allGone := []fate{missing, missing, missing}
 	files := func(fates ...fate) []Object { return objects("probe_file.a", `{}`, fates...) }
 	route := objects("azurerm_route.a", `{"id": "/subscriptions/AAA/resourceGroups/shop"}`, there)
+	routes := objects("azurerm_route.a", `{}`, allGone...)
+	logged, configured := Places{Subscription: {"aaa"}}, Places{ConfiguredSubscription: {"aaa"}}
 	firewalls := func(fates ...fate) []Object {
 		return objects("google_compute_firewall.a", `{"id": "projects/shop/global/firewalls/a"}`, fates...)
 	}
@@ -81,6 +85,11 @@ func TestJudge(t *testing.T) {
 		"another account, and all found":  {Facts{home, inAWS("222", "us-east-1"), roles(there), apply}, "the state has objects there", 1},
 		"another region":                  {Facts{home, inAWS("111", "eu-west-1"), queues(there, there), apply}, "the aws region is eu-west-1, but was us-east-1", 2},
 		"another subscription":            {Facts{Places{Subscription: {"aaa"}}, Places{Subscription: {"bbb"}}, route, apply}, "subscription is bbb, but was aaa", 1},
+		"another configured subscription": {Facts{configured, Places{ConfiguredSubscription: {"bbb"}}, route, apply}, "subscription is bbb, but was aaa", 1},
+		"another configured region":       {Facts{withOwnSTS("us-east-1"), withOwnSTS("eu-west-1"), queues(there), apply}, "region is eu-west-1, but was us-east-1", 1},
+		"all lost, and only the region":   {Facts{Places{ConfiguredRegion: {"a"}}, Places{ConfiguredRegion: {"a"}}, queues(allGone...), destroy}, "nothing shows", 3},
+		"all lost, and only the account":  {Facts{inAWS("111"), inAWS("111"), queues(allGone...), destroy}, "nothing shows", 3},
+		"all lost, and another source":    {Facts{logged, configured, routes, destroy}, "nothing shows", 3},
 		"all lost, and no place":          {Facts{nil, nil, files(allGone...), destroy}, "the provider probe misses 3 of its 3 objects", 3},
 		"all lost, and no record":         {Facts{nil, a, configMaps("a", allGone...), destroy}, "nothing shows", 3},
 		"all lost, and no log":            {Facts{a, nil, configMaps("a", allGone...), destroy}, "nothing shows", 3},
@@ -90,23 +99,26 @@ func TestJudge(t *testing.T) {
 		"the cluster is only read":        {Facts{a, b, dependingOn("data.aws_eks_cluster.a", 1, configMaps("a", missing)), apply}, "is b", 1},
 		"an account is in no machine":     {Facts{home, inAWS("222", "us-east-1"), dependingOn("google_compute_instance.a", 1, queues(missing)), apply}, "is 222", 1},
 
-		"a new address":                    {Facts{a, b, configMaps("a", there, missing, namesake), destroy}, "", 0},
-		"a cluster of the root":            {Facts{a, b, dependingOn("module.eks.aws_eks_cluster.a", 3, configMaps("a", allGone...)), destroy}, "", 0},
-		"a database server of the root":    {Facts{nil, nil, dependingOn("aws_db_instance.a", 3, files(allGone...)), destroy}, "", 0},
-		"a deleted namespace":              {Facts{a, a, configMaps("a", allGone...), destroy}, "", 0},
-		"made again by hand":               {Facts{a, a, configMaps("a", namesake, namesake, namesake), destroy}, "", 0},
-		"a wiped account":                  {Facts{home, home, queues(allGone...), destroy}, "", 0},
-		"a wiped project":                  {Facts{Places{Project: {"shop"}}, Places{Project: {"shop"}}, firewalls(allGone...), destroy}, "", 0},
-		"a second region":                  {Facts{home, inAWS("111", "eu-west-1", "us-east-1"), queues(missing, there), apply}, "", 0},
-		"a removed alias":                  {Facts{inAWS("111", "eu-west-1", "us-east-1"), home, queues(missing, there), apply}, "", 0},
-		"only roles, in another region":    {Facts{home, inAWS("111", "eu-west-1"), roles(there), apply}, "", 0},
-		"a target of another alias":        {Facts{home, inAWS("111", "eu-west-1"), queues(skipped), apply}, "", 0},
-		"another provider has moved":       {Facts{a, b, queues(missing), apply}, "", 0},
-		"an apply repairs a wiped stack":   {Facts{nil, nil, files(allGone...), apply}, "", 0},
-		"two are too few":                  {Facts{nil, nil, files(missing, missing), destroy}, "", 0},
-		"one is left":                      {Facts{nil, nil, files(missing, missing, missing, there), destroy}, "", 0},
-		"the targets were deleted by hand": {Facts{nil, nil, files(missing, missing, missing, skipped), destroy}, "", 0},
-		"an empty state":                   {Facts{a, b, nil, destroy}, "", 0},
+		"a new address":                      {Facts{a, b, configMaps("a", there, missing, namesake), destroy}, "", 0},
+		"a cluster of the root":              {Facts{a, b, dependingOn("module.eks.aws_eks_cluster.a", 3, configMaps("a", allGone...)), destroy}, "", 0},
+		"a database server of the root":      {Facts{nil, nil, dependingOn("aws_db_instance.a", 3, files(allGone...)), destroy}, "", 0},
+		"a deleted namespace":                {Facts{a, a, configMaps("a", allGone...), destroy}, "", 0},
+		"made again by hand":                 {Facts{a, a, configMaps("a", namesake, namesake, namesake), destroy}, "", 0},
+		"a wiped account":                    {Facts{home, home, queues(allGone...), destroy}, "", 0},
+		"a wiped account with its own STS":   {Facts{withOwnSTS("a"), withOwnSTS("a"), queues(allGone...), destroy}, "", 0},
+		"a wiped subscription, on azurerm 5": {Facts{logged.ReplacedBy(configured), configured, routes, destroy}, "", 0},
+		"two sources are not compared":       {Facts{logged, Places{ConfiguredSubscription: {"bbb"}}, route, apply}, "", 0},
+		"a wiped project":                    {Facts{Places{Project: {"shop"}}, Places{Project: {"shop"}}, firewalls(allGone...), destroy}, "", 0},
+		"a second region":                    {Facts{home, inAWS("111", "eu-west-1", "us-east-1"), queues(missing, there), apply}, "", 0},
+		"a removed alias":                    {Facts{inAWS("111", "eu-west-1", "us-east-1"), home, queues(missing, there), apply}, "", 0},
+		"only roles, in another region":      {Facts{home, inAWS("111", "eu-west-1"), roles(there), apply}, "", 0},
+		"a target of another alias":          {Facts{home, inAWS("111", "eu-west-1"), queues(skipped), apply}, "", 0},
+		"another provider has moved":         {Facts{a, b, queues(missing), apply}, "", 0},
+		"an apply repairs a wiped stack":     {Facts{nil, nil, files(allGone...), apply}, "", 0},
+		"two are too few":                    {Facts{nil, nil, files(missing, missing), destroy}, "", 0},
+		"one is left":                        {Facts{nil, nil, files(missing, missing, missing, there), destroy}, "", 0},
+		"the targets were deleted by hand":   {Facts{nil, nil, files(missing, missing, missing, skipped), destroy}, "", 0},
+		"an empty state":                     {Facts{a, b, nil, destroy}, "", 0},
 	} {
 		wantDoubt(t, name, Judge(row.facts), row.why, row.count)
 	}
@@ -155,6 +167,7 @@ func TestJudgeCreates(t *testing.T) {
 		"the same names there":          {[]Create{inA}, b, configMaps("a", namesake), "is b", 1},
 		"only one of two is proven":     {[]Create{inEither}, servers("b", "c"), configMaps("c", there), "is b", 1},
 		"a role proves no region":       {[]Create{role, queue}, inAWS("111", "eu-west-1"), nil, "is eu-west-1", 1},
+		"another configured region":     {[]Create{{Address: queue.Address, Places: withOwnSTS("a")}}, withOwnSTS("b"), nil, "is b, but was a", 1},
 		"the same cluster":              {[]Create{inA}, a, nil, "", 0},
 		"an older journal":              {[]Create{{Address: inA.Address}}, b, nil, "", 0},
 		"an object has its UID":         {[]Create{inA}, b, configMaps("a", there), "", 0},
@@ -162,5 +175,12 @@ func TestJudgeCreates(t *testing.T) {
 		"the root manages that cluster": {[]Create{hosted}, b, nil, "", 0},
 	} {
 		wantDoubt(t, name, JudgeCreates(row.creates, row.seen, row.objects), row.why, row.count)
+	}
+}
+
+func TestConfiguredRegionDoesNotShowTheAccountOfACreate(t *testing.T) {
+	queue := Create{Address: "aws_sqs_queue.a", Places: withOwnSTS("a")}
+	if !queue.IsUnseen(Places{ConfiguredRegion: {"a"}}) || queue.IsUnseen(withOwnSTS("a")) {
+		t.Error("want that the place is unseen exactly until the log has named the account")
 	}
 }

@@ -16,6 +16,8 @@ type PlaceLog struct {
 	log   *Log
 	found placement.Places
 	onNew func(kind, place string)
+
+	configured placement.Configured
 }
 
 // ShowsPlace reports whether a [PlaceLog] can tell where a provider works, given its source address.
@@ -29,11 +31,18 @@ func (p *PlaceLog) Restart(onNew func(kind, place string)) {
 	p.log, p.found, p.onNew = nil, nil, onNew
 }
 
-// Places returns what has been found so far.
+// Configure adds what the configuration says to what any log will show.
+func (p *PlaceLog) Configure(c placement.Configured) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.configured = c
+}
+
+// Places returns what has been found so far, with the configured places.
 func (p *PlaceLog) Places() placement.Places {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.found
+	return p.found.ReplacedBy(p.configured.Places)
 }
 
 // Write takes the next piece of the log. None may be left out, or a place could seem to be gone.
@@ -70,8 +79,8 @@ func (p *PlaceLog) readAWS(message string) {
 
 var resourceProviders = lazyregexp.New(`^GET /subscriptions/([\w-]+)/providers\?`)
 
-// readAzure reads the request with which the provider starts. Later requests go to the subscription in an object's ID,
-// whatever the login.
+// readAzure reads the request with which the provider starts before version 5. Later requests go to the subscription in
+// an object's ID, whatever the login.
 func (p *PlaceLog) readAzure(message string) {
 	if m := resourceProviders().FindStringSubmatch(message); m != nil {
 		p.add(placement.Subscription, strings.ToLower(m[1]))
@@ -100,7 +109,7 @@ func (p *PlaceLog) readKubernetes(message string) {
 
 func (p *PlaceLog) add(kind, place string) {
 	at, isKnown := slices.BinarySearch(p.found[kind], place)
-	if place == "" || isKnown {
+	if place == "" || isKnown || !p.configured.Trusts(kind, place) {
 		return
 	}
 	p.found = p.found.ReplacedBy(placement.Places{kind: slices.Insert(slices.Clone(p.found[kind]), at, strings.Clone(place))})

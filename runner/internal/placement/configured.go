@@ -1,0 +1,48 @@
+package placement
+
+import "slices"
+
+// Configured is what the providers' blocks and the environment say about their places. It stands in for a log that does
+// not name them: azurerm 5 sends no request when it starts, and aws with sts_region logs in at that region, whichever
+// it works in.
+type Configured struct {
+	// Places has the kinds [ConfiguredRegion] and [ConfiguredSubscription].
+	Places Places
+	// Unread has those of the two kinds that some provider configuration takes from where the runner cannot see it, such
+	// as a data source or a profile.
+	Unread []string
+}
+
+// configuredKinds maps a kind of place that the log names to the kind that the configuration names. The two are never
+// compared with each other, because either may know of a provider configuration that the other lacks.
+var configuredKinds = map[string]string{Region: ConfiguredRegion, Subscription: ConfiguredSubscription}
+
+// sourcesOf returns the kinds that can show a kind of place that the log names.
+func sourcesOf(kind string) []string {
+	if configured, has := configuredKinds[kind]; has {
+		return []string{kind, configured}
+	}
+	return []string{kind}
+}
+
+// Trusts reports whether a place in the log is one where a provider works. A region may only be that of STS.
+func (c Configured) Trusts(kind, place string) bool {
+	hasOwnSTS := len(c.Places[ConfiguredRegion]) > 0 || slices.Contains(c.Unread, ConfiguredRegion)
+	return kind != Region || !hasOwnSTS || slices.Contains(c.Places[ConfiguredRegion], place)
+}
+
+// Unshown returns the kinds of places that a login of these providers has, and that nothing has shown. The argument seen
+// has the places of the log and of the configuration.
+func (c Configured) Unshown(providers []string, seen Places) (unshown []string) {
+	for _, kind := range []string{Account, Region, Subscription} {
+		isUsed := slices.ContainsFunc(providers, func(provider string) bool { return slices.Contains(kindsOf(provider), kind) })
+		configured := configuredKinds[kind]
+		isUnread := slices.Contains(c.Unread, configured)
+		isLogged := len(seen[kind]) > 0 && (kind != Region || !isUnread) // see [Configured.Trusts]
+		isConfigured := len(seen[configured]) > 0 && !isUnread
+		if isUsed && !isLogged && !isConfigured {
+			unshown = append(unshown, kind)
+		}
+	}
+	return unshown
+}
