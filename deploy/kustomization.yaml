@@ -1,8 +1,6 @@
-# `kubectl apply -k deploy` sets up a namespace in which Jobs can run. For another one, change the name here.
+# This file fails to build, on purpose. It once listed the Namespace, and an apply that prunes would delete that, with
+# every state in it. Without any file here, Argo CD and Flux would apply the folder's other files, and prune too.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-namespace: captf
 resources:
-  - namespace.yaml
-  - rbac.yaml
-  - launch.yaml
+  - MOVED to deploy/base. Before you switch, read docs/upgrading.md

@@ -41,7 +41,7 @@ func newFleet(s *shell, server *kubetest.Server) fleet {
 	s.namespace(server, "fleet")
 	client := dynamic.NewForConfigOrDie(server.Config())
 	var crd unstructured.Unstructured
-	check(s.t, yaml.Unmarshal(read(s.t, filepath.Join(tools.Root(s.t), "examples/controller/deploy/crd.yaml")), &crd))
+	check(s.t, yaml.Unmarshal(read(s.t, filepath.Join(tools.Root(s.t), "examples/controller/crd/workspaces.yaml")), &crd))
 	crds := client.Resource(crd.GroupVersionKind().GroupVersion().WithResource("customresourcedefinitions"))
 	_, err := crds.Create(s.t.Context(), &crd, metav1.CreateOptions{})
 	if !apierrors.IsAlreadyExists(err) { // from an earlier test

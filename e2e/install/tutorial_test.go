@@ -29,7 +29,8 @@ func followTutorial(t *testing.T, archive string) {
 	wantImage(t, archive)
 
 	manifests := sh(t, archive, `"$1" kustomize "$2"`, tools.Bin(t, "kubectl"), named(`kubectl apply -k (\S+)`)[0])
-	has(t, manifests, "kind: Namespace", "kind: ServiceAccount", "kind: RoleBinding")
+	has(t, manifests, "kind: ServiceAccount", "kind: RoleBinding")
+	has(t, sh(t, archive, `cat "$1"/*.yaml`, named(`kubectl apply -f (deploy/\S+)`)[0]), "kind: Namespace")
 
 	applied := sh(t, archive, `./captf-runner run --local --op apply --bin "$1" --module "$2" 2>&1`,
 		tools.Bin(t, "tofu"), "examples/"+named(`(?m)^    file: (\w+)$`)[0])

@@ -66,7 +66,7 @@ func newCounted(b *testing.B, requests *atomic.Int64, maxRunning int) (ctrl.Mana
 	server := kubetest.Shared(b)
 	config := server.Config()
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return counter{next, requests} })
-	_, err := envtest.InstallCRDs(config, envtest.CRDInstallOptions{Paths: []string{"deploy/crd.yaml"}})
+	_, err := envtest.InstallCRDs(config, envtest.CRDInstallOptions{Paths: []string{"crd"}})
 	must(b, err)
 	mgr, r, err := newManager(config, options{namespace: server.Namespace(b), runnerImage: "runner", metricsAddress: "0", maxRunning: maxRunning})
 	must(b, err)

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	authenticationclient "k8s.io/client-go/kubernetes/typed/authentication/v1"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/kube/jobspec"
@@ -41,10 +42,11 @@ type Clients struct {
 	Events     Events
 	Leases     Leases
 
-	// Only NewClients sets reviews and limitRanges. Without reviews, a Job does not say who has started it. Without
-	// limitRanges, it gets no default resource requests.
+	// Only NewClients sets these. Without reviews, a Job does not say who has started it. Without limitRanges, it gets
+	// no default resource requests. Without discovery, the launcher cannot see that an object's CRD is being deleted.
 	reviews     authenticationclient.SelfSubjectReviewInterface
 	limitRanges coreclient.LimitRangeInterface
+	discovery   rest.Interface
 }
 
 // NewClients returns the typed clients of client-go for a namespace.
@@ -60,6 +62,7 @@ func NewClients(c kubernetes.Interface, namespace string) Clients {
 
 		reviews:     c.AuthenticationV1().SelfSubjectReviews(),
 		limitRanges: c.CoreV1().LimitRanges(namespace),
+		discovery:   c.Discovery().RESTClient(),
 	}
 }
 

@@ -56,6 +56,11 @@ func (s *Server) Kubeconfig(tb testing.TB, namespace string, rules []rbacv1.Poli
 	return s.kubeconfig(tb, namespace, &clientcmdapi.AuthInfo{Token: s.token(tb, namespace, rules)})
 }
 
+// AdminKubeconfig returns the path of a kubeconfig for a cluster admin, with this current namespace.
+func (s *Server) AdminKubeconfig(tb testing.TB, namespace string) string {
+	return s.kubeconfig(tb, namespace, &clientcmdapi.AuthInfo{ClientCertificateData: s.pki.admin, ClientKeyData: s.pki.adminKey})
+}
+
 func (s *Server) kubeconfig(tb testing.TB, namespace string, user *clientcmdapi.AuthInfo) string {
 	const name = "kubetest"
 	return writeKubeconfig(tb, &clientcmdapi.Config{

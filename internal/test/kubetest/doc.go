@@ -5,8 +5,8 @@
 // ServiceAccountDir, so that RBAC is tested too.
 //
 // No controllers run: Jobs stay as they were written, pods do not start, a deleted namespace stays Terminating, and a
-// namespace has no default ServiceAccount. A test does the controllers' work itself, through Clientset. The exception
-// is StartWithJobController, which runs the Job controller.
+// namespace has no default ServiceAccount. A test does the controllers' work itself, through Clientset. On a server
+// of its own, it can also start one of them with RunController.
 //
 // On Linux the servers die with the test process, however it ends. Their data and logs are next to the test binary, in
 // the work directory of the go command, which removes them.

@@ -3,8 +3,6 @@ package kubetest
 import (
 	"testing"
 
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
-
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
@@ -13,9 +11,16 @@ import (
 func StartWithJobController(tb testing.TB) *Server {
 	tb.Helper()
 	s := Start(tb)
-	kubeconfig := s.kubeconfig(tb, "", &clientcmdapi.AuthInfo{ClientCertificateData: s.pki.admin, ClientKeyData: s.pki.adminKey})
+	s.RunController(tb, "job")
+	return s
+}
+
+// RunController runs one controller of kube-controller-manager, such as garbagecollector, until the test ends. Do not
+// call it on a shared server.
+func (s *Server) RunController(tb testing.TB, name string) {
+	tb.Helper()
 	controller, err := spawn(s.dir, tools.Bin(tb, "kube-controller-manager"),
-		"--kubeconfig="+kubeconfig, "--controllers=job", "--leader-elect=false", "--secure-port=0")
+		"--kubeconfig="+s.AdminKubeconfig(tb, ""), "--controllers="+name, "--leader-elect=false", "--secure-port=0")
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -25,5 +30,4 @@ func StartWithJobController(tb testing.TB) *Server {
 		}
 		controller.Kill()
 	})
-	return s
 }

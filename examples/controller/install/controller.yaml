@@ -9,7 +9,8 @@ kind: Role
 metadata:
   name: workspace-controller
 rules:
-  - {apiGroups: [example.captf.io], resources: [workspaces], verbs: [list, watch, patch]}
+  # create is only for a dry run, which shows whether a Workspace is being deleted together with its CRD.
+  - {apiGroups: [example.captf.io], resources: [workspaces], verbs: [list, watch, patch, create]}
   - {apiGroups: [example.captf.io], resources: [workspaces/status], verbs: [update]}
   # The rest is captf-launch, plus watches on Jobs, pods and Secrets. The Leases also serve to elect the leader.
   - {apiGroups: [batch], resources: [jobs], verbs: [get, list, watch, create, patch, delete]}
