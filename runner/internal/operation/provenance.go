@@ -24,10 +24,11 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// checkProvenance blocks a plan that would destroy resources although the launcher doubts its inputs.
+// checkProvenance blocks a plan that would destroy resources although the launcher doubts its inputs, or that would
+// change the resources of another stack.
 func (o *Operation) checkProvenance(shown *tfjson.Plan) *failure.Error {
-	if o.Approval.Doubt == (provenance.Doubt{}) {
-		return nil
+	if refusal := o.checkExisting(shown); refusal != nil || o.Approval.Doubt == (provenance.Doubt{}) {
+		return refusal
 	}
 	losses, keeps := lossesOf(shown)
 	f, names := blockedLosses(losses)
@@ -77,13 +78,14 @@ func addSound(addresses map[string]bool, module *tfjson.StateModule) {
 	}
 }
 
-// planForProvenance judges a plan of its own for an apply in one step. That plan is not applied, because such an apply may
-// need a tunnel that ends with the process of its plan.
+// planForProvenance judges a plan of its own for an apply or a destroy in one step. That plan is not applied, because such a
+// run may need a tunnel that ends with the process of its plan.
 func (o *Operation) planForProvenance(ctx context.Context) error {
-	if o.Approval.Doubt == (provenance.Doubt{}) || o.Op != naming.Apply || o.Approval.needsPlan() {
+	isDoubted := o.Approval.Doubt != (provenance.Doubt{}) && o.Op == naming.Apply
+	if !isDoubted && !o.guardsExisting() || o.Approval.needsPlan() {
 		return nil
 	}
-	out, err := o.run(ctx, step.Command{Name: step.Plan, Locks: true, Args: func(a runtime.Args) []string { return a.Plan(o.Dir.Plan(), true) }})
+	out, err := o.run(ctx, step.Command{Name: step.Plan, Locks: true, Args: func(a runtime.Args) []string { return o.mode(a).Plan(o.Dir.Plan(), true) }})
 	if err != nil || out.Exit.Code == 0 {
 		return err
 	}

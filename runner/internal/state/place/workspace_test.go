@@ -87,8 +87,7 @@ func TestMissingWorkspaceIsNotReplacedByDefault(t *testing.T) {
 		start := func(cases string) error {
 			r := ownRun(t, server, naming.Apply)
 			r.from.Workspace, r.cases = "prod", cases
-			defer r.Leave(t.Context())
-			return r.init()
+			return r.operate()
 		}
 		wantRefusal(t, start(cases), "workspace new prod")
 		must(t, start("")) // it leaves the pointer that an earlier release left
