@@ -19,8 +19,10 @@ type Private struct {
 }
 
 // IsLeftOut reports whether captf debug omits one of a Job's environment variables. It omits a CAPTF_ variable that
-// sets a flag with the role [Duty], or an unknown flag. It keeps the git credentials.
+// sets a flag with the role [Duty], or an unknown flag. It keeps the git credentials, and what a launcher says about the
+// origin of the root module.
 func IsLeftOut(variable string) bool {
 	name, isOurs := NameOfEnv(variable)
-	return isOurs && !gitsource.IsLogin(variable) && All[name].Role == Duty
+	isAboutGit := gitsource.IsLogin(variable) || variable == gitsource.EnvUploaded || variable == gitsource.EnvPinnedFrom
+	return isOurs && !isAboutGit && All[name].Role == Duty
 }
