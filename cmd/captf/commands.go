@@ -28,7 +28,12 @@ func (cl *cluster) line(s *inventory.Stack, c relaunch.Command) string {
 			return c.Line(cl.short, listed.Name)
 		}
 	}
-	return c.Line(cl.captf, shell.Join(cl.name(s.Object), "-n", s.Object.Namespace))
+	return c.Line(cl.captf, cl.target(s))
+}
+
+// target returns the arguments that name a stack on a command line.
+func (cl *cluster) target(s *inventory.Stack) string {
+	return shell.Join(cl.name(s.Object), "-n", s.Object.Namespace)
 }
 
 // approving returns the command that carries out the plan with this hash, or "" unless r is a launch of that plan.
@@ -100,7 +105,8 @@ func approvalText(command string, isTooLong bool) string {
 
 // printCommands prints how a stack was applied, and how to approve the plan that waits.
 func (a *app) printCommands(v statusView) error {
-	_, err := io.WriteString(a.streams.Out, appliedText(v, a.now())+approvalText(v.Approve, v.planIsTooLong))
+	plan := commandText("to make the plan that it waits for, run this from the top of the repository", v.Next)
+	_, err := io.WriteString(a.streams.Out, appliedText(v, a.now())+approvalText(v.Approve, v.planIsTooLong)+plan)
 	return err
 }
 

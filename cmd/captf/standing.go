@@ -66,6 +66,7 @@ func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []
 		st.Summary = history.Summary{Last: st.Last}
 	}
 	if st.Incident == nil {
+		cl.addRefusal(ctx, s, &st, judged)
 		return st, nil
 	}
 	st.stopped, st.unread = cl.factsOf(ctx, s, *st.Incident, judged)
@@ -73,6 +74,20 @@ func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []
 		st.Waits = st.stopped.Step(next.Words{}).Waits
 	}
 	return st, nil
+}
+
+// addRefusal treats a launch that a safeguard has refused as a stopped run, because only a new plan gets past that. The
+// owner of any other Job approves a plan in another way.
+func (cl *cluster) addRefusal(ctx context.Context, s *inventory.Stack, st *standing, judged []launch.Run) {
+	if st.Cause == nil || !st.Cause.NeedsReview() || st.Cause.Plain != nil {
+		return
+	}
+	facts, unread := cl.factsOf(ctx, s, history.Incident{Run: st.Cause}, judged)
+	if facts.Jobs[st.Cause.UID].Command == nil {
+		return
+	}
+	st.stopped, st.unread = facts, unread
+	st.Waits = facts.Step(next.Words{}).Waits
 }
 
 // wholeHistory reads a stack's complete history from its Secret. It uses a list with a field selector, because a user

@@ -26,6 +26,8 @@ type statusView struct {
 	Object    string `json:"object"` // the stack's full name; empty if the labels do not give it
 	Namespace string `json:"namespace"`
 	Suffix    string `json:"suffix"`
+	// Unlisted is true for a stack that the stack file lacks, in the status of that file.
+	Unlisted bool `json:"unlisted,omitempty"`
 	// Destroyed is when the state was deleted, if there is no new one.
 	Destroyed time.Time    `json:"destroyed,omitzero"`
 	Last      *runView     `json:"last"`       // nil if no run is known
@@ -42,6 +44,8 @@ type statusView struct {
 	Repeated []*runView `json:"repeated,omitempty"`
 	// Approve is the command that carries out the plan that waits.
 	Approve string `json:"approve,omitempty"`
+	// Next is the command that makes the plan which the stack waits for.
+	Next string `json:"next,omitempty"`
 	// InDoubt has the resources whose updates were interrupted, and that a person has to check.
 	InDoubt []string `json:"updatesInDoubt,omitempty"`
 	// Problem says why the history cannot be read. The other fields then go by the Jobs alone.
@@ -165,6 +169,9 @@ func (cl *cluster) statusOf(ctx context.Context, stacks ...*inventory.Stack) ([]
 			v.Approve = cl.approving(s, *st.Cause, st.Cause.Plan.Hash)
 			v.planIsTooLong = st.Cause.Op == naming.Plan && st.Cause.HasLongCommand()
 		}
+		if st.stopped != nil && st.Waits == history.Plan && st.stopped.Latest().NeedsReview() {
+			v.Next = st.stopped.Step(next.Words{Captf: cl.captf, Stack: cl.target(s)}).Line()
+		}
 		views = append(views, v)
 	}
 	if err := cl.addDoubts(ctx, views); err != nil {
@@ -277,6 +284,9 @@ func (a *app) statusTable(out *output, views []statusView, all bool) error {
 func (v statusView) row(name string, now time.Time) []string {
 	if v.Object == "" {
 		name = "--suffix " + v.Suffix
+	}
+	if v.Unlisted {
+		name += " (unlisted)"
 	}
 	if v.Last == nil {
 		return []string{name, "", "no run is recorded", "", "", "", ""}

@@ -122,6 +122,12 @@ func (r Run) isCutOffUnasked() bool { return r.CutOff() && r.Reason != jobmark.R
 // Refused reports whether a guard or an approval has stopped the run before its changes.
 func (r Run) Refused() bool { return r.Outcome == blocked || r.Outcome == planChanged }
 
+// NeedsReview reports whether a safeguard has stopped an apply or a destroy which would go ahead with an approval.
+func (r Run) NeedsReview() bool {
+	isBlocked := r.Outcome == blocked && r.Reason != string(result.ReasonDeclined)
+	return isAttempt(r) && (isBlocked || r.Reason == string(result.ReasonWrongPlace))
+}
+
 func (r Run) repeats(earlier Run) bool {
 	return r.Op == naming.Recover || (r.Op == earlier.Op && r.Targets == earlier.Targets)
 }

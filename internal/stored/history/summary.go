@@ -110,7 +110,7 @@ func askedBy(r *Run) Wait {
 		return Recovery
 	}
 	refusedWithNewPlan := r.Outcome == planChanged && !NothingToApprove(r.Plan)
-	if r.Outcome == blocked || refusedWithNewPlan {
+	if r.Outcome == blocked || r.NeedsReview() || refusedWithNewPlan {
 		return Approval
 	}
 	hasPlanned := r.Op == naming.Plan && r.Outcome == succeeded && r.Plan != nil && !r.Keyless

@@ -11,6 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
+const planAnew = "Plan again; the doctor then prints the command that approves that plan:"
+
 // planAgain returns the advice to make a new plan, with the flags of the stopped run.
 func (f Facts) planAgain(w Words) (parts []Part) {
 	command := f.command(f.repeated()).Plan()
@@ -21,7 +23,7 @@ func (f Facts) planAgain(w Words) (parts []Part) {
 		return append(parts, f.planInJob())
 	}
 	command = command.Replacing(f.toReplace()...)
-	return append(parts, w.launch("Plan again; the doctor then prints the command that approves that plan:", command))
+	return append(parts, w.launch(planAnew, command))
 }
 
 // toReplace returns the addresses of the resources that still have an old secret, and can get the new one only by being

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/handover"
@@ -31,6 +32,8 @@ type Step struct {
 }
 
 const removeCause = "Remove the cause, and launch it again:"
+
+const wrongPlace = "If the login is wrong, correct it first. Only an approved plan accepts another place."
 
 // Part is a sentence, and the commands that it introduces. Either may be missing.
 type Part struct {
@@ -168,6 +171,8 @@ func (f Facts) whyNewPlan() string {
 		return "The run may have gone on after the backup."
 	case f.Overtaken != "":
 		return "The later job " + f.Overtaken + " has changed the stack."
+	case run.Reason == string(result.ReasonWrongPlace) && !f.recoveryIsDue(): // no approval gets a recovery past that
+		return wrongPlace
 	case f.stop().NeedsPlan || len(f.objects(cause.HalfMade)) > 0 || f.hazards().WriteOnly != "" || f.hazards().Actions != "":
 		return "The same " + f.same() + " would not finish it."
 	case len(madeOnce) > 0:
@@ -223,6 +228,8 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 	// the runner never started, for example because its image could not be pulled
 	case run.Outcome.Result == nil && run.Outcome.Untouched:
 		inspect("It had not started, so find out what stopped it:")
+	case latest.Outcome.Reason == string(result.ReasonWrongPlace) && (run.Op == naming.Drift || run.Op == naming.Refresh):
+		return []Part{say(wrongPlace), w.launch(planAnew, relaunch.Recorded().Plan())}
 	case latest.Outcome.Verdict == launch.Failed && !f.Latest().CutOff() && len(f.stop().Objects) == 0:
 		inspect("This shows more:")
 		text = removeCause

@@ -258,3 +258,17 @@ func TestStep(t *testing.T) {
 		}
 	}
 }
+
+func TestRunInTheWrongPlaceIsNotRepeated(t *testing.T) {
+	for op, want := range map[naming.Op]string{
+		naming.Apply: "captf launch plan prod", naming.Destroy: "captf launch plan prod --destroy", naming.Refresh: "captf launch plan prod --recorded",
+	} {
+		f := Facts{
+			Run:  &history.Run{UID: "run", Op: op, Outcome: "Failed", Reason: string(result.ReasonWrongPlace)},
+			Jobs: map[string]Job{"run": {Command: &relaunch.Command{Op: op}}},
+		}
+		if got := f.Step(Words{Captf: "captf", Stack: "prod"}).Line(); got != want {
+			t.Errorf("%s: %s", op, got)
+		}
+	}
+}

@@ -147,6 +147,9 @@ func (f Facts) causeText(open []question.Question) string {
 // front, unless the line names them.
 func (f Facts) message(r *history.Run) string {
 	line, _, _ := strings.Cut(strings.TrimSpace(f.judged(r).Outcome.Message), "\n")
+	if r.Plain == nil {
+		line = advice.WithoutWaysToApprove(line)
+	}
 	// Older launchers have stored the Job controller's clause about its pod failure policy, which tells a person
 	// nothing.
 	isAboutPolicy := func(clause string) bool { return strings.Contains(clause, jobmark.PolicyMatched) }

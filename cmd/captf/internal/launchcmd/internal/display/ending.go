@@ -52,7 +52,7 @@ func (s *Screen) End(e Ending) {
 		s.Say("%s: %s (%s): init has failed, probably because this run lacks the %s of the last apply: give that again: %s",
 			op, o.Verdict, o.Reason, strings.Join(e.OmittedFlags, " and the "), oneLine(o.Message))
 	default:
-		s.Say("%s: %s (%s): %s", op, o.Verdict, cmp.Or(o.Reason, e.cause()), s.Pasteable(launchAdvice.Replace(e.why())))
+		s.Say("%s: %s (%s): %s", op, o.Verdict, cmp.Or(o.Reason, e.cause()), s.Pasteable(advice.WithoutWaysToApprove(launchAdvice.Replace(e.why()))))
 	}
 	if o.Result == nil && o.Verdict != launch.Succeeded && e.StartProblem != "" {
 		s.Say("what held it up: %s", e.StartProblem)
