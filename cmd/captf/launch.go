@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -24,6 +25,7 @@ func (a *app) newLaunchCommand() *cobra.Command {
 		// Test only standard input, so that a destroy still asks when its output is piped, as with 2>&1 | tee.
 		Terminal:   cmdline.Keyboard(a.streams.In),
 		Interrupts: interrupts,
+		Listed:     func() *stackfile.Stack { return a.listed },
 		Connect: func() (kubernetes.Interface, string, error) {
 			cl, err := a.connect()
 			if err != nil {

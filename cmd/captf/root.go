@@ -22,9 +22,10 @@ type app struct {
 	getenv  func(string) string
 	now     func() time.Time
 
-	stackFile string          // the value of --stack-file
-	file      *stackfile.File // nil unless the command has taken flags from a stack file
-	typed     string          // with file: [programs.captf] without those flags
+	stackFile string           // the value of --stack-file
+	file      *stackfile.File  // nil unless the command has taken flags from a stack file
+	listed    *stackfile.Stack // the stack that the command names, if file lists it
+	typed     string           // with file: [programs.captf] without those flags
 }
 
 // streams are the standard streams of the process.

@@ -8,10 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
 	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/text/table"
+	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -30,7 +33,11 @@ func (a *app) readStackFile(named string) (*stackfile.File, error) {
 	}
 	path := named
 	if path == "" {
-		path = stackfile.Find()
+		var err error
+		path, err = stackfile.Find()
+		if err != nil {
+			return nil, cmdline.Usage(err)
+		}
 	}
 	if path == "" {
 		return nil, nil
@@ -85,7 +92,8 @@ func (a *app) withStackFile(c *cobra.Command, args []string) ([]string, error) {
 	if err != nil || stack == nil && strings.Contains(parsed.Use, "SOURCE") { // it names a file or an address
 		return args, err
 	}
-	note, changes := "using "+file.Path, !slices.Contains(onlyReading, path)
+	a.listed = stack
+	note, changes := "", !slices.Contains(onlyReading, path)
 	if stack == nil {
 		stack, note = &file.Unlisted, file.Lacks(parsed.Flags().Arg(0)).Error()+", so only its default context and namespace count"
 		err = checkUnlisted(file, command, changes)
@@ -104,8 +112,38 @@ func (a *app) withStackFile(c *cobra.Command, args []string) ([]string, error) {
 		cmdline.MarkSupplied(c.Flag(name), value)
 	}
 	a.file, a.typed = file, trial.programs().captf
+	if a.listed != nil {
+		note = "using " + file.Path + ": " + strings.Join(trial.choices(stack, command), ", ")
+	}
 	a.note(note)
 	return slices.Concat(supplied, args), nil
+}
+
+// choices says where a command for a listed stack works, and with what. A pull request can change each of these in the
+// stack file, so the log of its pipeline has to show them. a has parsed the typed flags.
+func (a *app) choices(stack *stackfile.Stack, c stackfile.Command) []string {
+	overrides := a.flags.overrides
+	overrides.CurrentContext = stack.Chosen(c, "context")
+	overrides.Context.Namespace = stack.Chosen(c, "namespace")
+	loader := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(a.flags.rules, &overrides)
+	config, _ := loader.RawConfig() // the command reports what is wrong with the kubeconfig
+	namespace, _, _ := loader.Namespace()
+	all := []string{"context " + table.OrDash(cmp.Or(overrides.CurrentContext, config.CurrentContext)), "namespace " + table.OrDash(cmp.Or(overrides.Context.Namespace, namespace))}
+	if c.Op == "" {
+		return all
+	}
+	const recorded = "as recorded"
+	account := recorded
+	if c.PlansOrApplies() && !c.IsRecorded() {
+		account = launch.DefaultServiceAccount
+	}
+	all = append(all, "image "+cmp.Or(stack.Chosen(c, "image"), recorded), "account "+cmp.Or(stack.Chosen(c, "service-account"), account))
+	for _, key := range []string{"runner-image", "job-patch"} { // these can run other code too
+		if value := stack.Chosen(c, key); value != "" {
+			all = append(all, key+" "+value)
+		}
+	}
+	return all
 }
 
 // checkUnlisted refuses a command for a stack that the file lacks, if it could begin that stack, or could change one of

@@ -121,8 +121,100 @@ func TestEachCommandTakesItsKeysFromTheStackFile(t *testing.T) {
 		if got != want && !(strings.HasPrefix(want, "error") && strings.HasPrefix(got, want)) {
 			t.Errorf("%s:\n got %s\nwant %s", line, got, want)
 		}
-		if strings.HasPrefix(got, "--") != (notes == "using captf.yaml\n") || strings.Count(notes, "\n") > 1 {
+		if strings.HasPrefix(got, "--") != strings.HasPrefix(notes, "using captf.yaml: context ") || strings.Count(notes, "\n") > 1 {
 			t.Errorf("%s says %q", line, notes)
+		}
+	}
+}
+
+func TestListThatWouldDropAnInheritedValueIsRefused(t *testing.T) {
+	inRepository(t, "")
+	for _, row := range []struct{ shared, own, want string }{
+		{"var-file: common.tfvars", "var-file: prod.tfvars", "write var-file: [common.tfvars, prod.tfvars]"},
+		{"var: [team=a, size=1]", `var: "size=[2]"`, `write var: [team=a, "size=[2]"]`},
+		{"env-from-secret: stage", "env-from-secret: prod", "would drop stage, which it gets from line 1: move that to the stacks that need it"},
+		{"backend-config: [dynamodb_table=locks, key=a]", "backend-config: key=b", "write backend-config: [dynamodb_table=locks, key=b]"},
+		{"pass-env: A", "pass-env: B", "write pass-env: [A, B]"},
+
+		{"var-file: common.tfvars", "var-file: [./common.tfvars, prod.tfvars]", "--var-file=common.tfvars --var-file=prod.tfvars"},
+		{"var: size=1", "var: [size=2, team=a]", "--var=size=2 --var=team=a"},
+		{"backend-config: key=a", "backend-config: key=b", "--backend-config=key=b"},
+		{"var-file: common.tfvars", "var-file: []", ""},
+		{"service-account: admin", `service-account: ""`, ""},
+		{"env-from-secret: stage", "env-from-secret: ", ""},
+		{"deadline: 1h", "deadline: 2h", "--deadline=2h"},
+	} {
+		for _, layout := range []string{
+			"defaults: {%s}\nstacks: {stage, prod: {%s}}",
+			"stacks: {stage: &a {%s}, prod: {<<: *a, %s}}",
+			"stacks: {stage: &a {%s}, b: &b {%s}, prod: {<<: [*b, *a]}}",
+			"defaults: {%s}\nstacks: {stage, b: &b {%s}, prod: *b}",
+		} {
+			text := fmt.Sprintf(layout, row.shared, row.own)
+			filetest.Put(t, "captf.yaml", text)
+			got, _ := supply("launch plan prod")
+			isRefused := strings.HasPrefix(got, "error: captf.yaml:")
+			if isRefused != strings.Contains(row.want, ": ") || isRefused && !strings.Contains(got, row.want) || !isRefused && got != row.want {
+				t.Errorf("%s\n got %s\nwant %s", text, got, row.want)
+			}
+			for _, line := range []string{"launch plan stage", "launch drift prod", "status prod"} {
+				if got, _ := supply(line); strings.HasPrefix(got, "error") {
+					t.Errorf("%s\n%s: %s", text, line, got)
+				}
+			}
+		}
+	}
+}
+
+func TestTypedBackendConfigAddsToTheFiles(t *testing.T) {
+	inRepository(t, "stacks: {prod: {backend-config: bucket=a, env-from-secret: aws}}")
+	if got, _ := supply("launch plan prod --backend-config key=b --env-from-secret other"); got != "--backend-config=bucket=a" {
+		t.Errorf("the file adds %s", got)
+	}
+}
+
+func TestAliasesExpandOnlyUpToALimit(t *testing.T) {
+	inRepository(t, "")
+	for levels, want := range map[int]string{3: "--image=a", 30: "the aliases expand to more than 4 MiB"} {
+		text := "stacks:\n  s0: &s0 {image: a}\n"
+		for i := range levels {
+			text += fmt.Sprintf("  s%d: &s%[1]d {<<: [*s%d, *s%[2]d, *s%[2]d]}\n", i+1, i)
+		}
+		filetest.Put(t, "captf.yaml", text)
+		if got, _ := supply("launch plan s3"); !strings.HasSuffix(got, want) {
+			t.Errorf("with %d levels: %s", levels, got)
+		}
+	}
+}
+
+func TestMisspelledStackFileIsNamed(t *testing.T) {
+	inRepository(t, twoStacks)
+	filetest.Put(t, "captf.yml", twoStacks)
+	program{}.run(t, "stacks").want(t, 0)
+	if err := os.Remove("captf.yaml"); err != nil {
+		t.Fatal(err)
+	}
+	program{}.run(t, "launch", "plan", "prod").want(t, 2, "captf.yml is not read", "rename it, or name it with --stack-file")
+	program{}.run(t, "stacks", "--stack-file", "captf.yml").want(t, 0)
+	filetest.Put(t, "captf.yml", "kind: Namespace")
+	if got, notes := supply("launch plan prod"); got+notes != "" {
+		t.Errorf("beside a manifest of that name: %s%s", got, notes)
+	}
+}
+
+func TestNoteNamesWhatTheStackFileHasChosen(t *testing.T) {
+	inRepository(t, "stacks: {stage: {image: a}, prod: {context: c, namespace: n, image: a, service-account: admin, runner-image: r}}")
+	filetest.Put(t, "kubeconfig", `{"current-context": "mine", "clusters": [{"name": "k", "cluster": {"server": "https://127.0.0.1:1"}}],
+		"contexts": [{"name": "mine", "context": {"cluster": "k", "namespace": "home"}}]}`)
+	for line, want := range map[string]string{
+		"launch plan prod":           "context c, namespace n, image a, account admin, runner-image r",
+		"launch plan prod --image b": "context c, namespace n, image b, account admin, runner-image r",
+		"launch recover prod":        "context c, namespace n, image as recorded, account as recorded",
+		"launch apply stage":         "context mine, namespace home, image a, account captf-runner",
+		"status prod":                "context c, namespace n",
+	} {
+		if _, notes := supply(line + " --kubeconfig kubeconfig"); notes != "using captf.yaml: "+want+"\n" {
+			t.Errorf("%s: %s", line, notes)
 		}
 	}
 }
@@ -168,13 +260,17 @@ func TestBadStackFileIsRefusedWithItsLine(t *testing.T) {
 		"stacks:\n  prod:\n  prod:":             `3: stacks has the key "prod" already, in line 2`,
 		"stacks:\n  Prod $(id):":                `2: "Prod $(id)" is not the name of a stack`,
 		"stacks:\n  prod:\n---\nstacks:":        "3: it has more than one document",
-		"stacks:\n  a: &a {}\n  prod: *a":       "3: prod: want keys with values, not an alias",
+		"stacks:\n  prod: &a {<<: *a}":          "2: *a is inside its own anchor",
+		head + "<<: text":                       "3: <<: want keys with values, not a single value",
+		head + "<<: {policy: none}":             "3: policy: none would lift a safeguard",
+		head + "receipts: false":                "3: receipts: false would lift a safeguard",
+		head + `image: ""`:                      "3: image: want a value as for --image, not nothing",
 		"stacks:\n\tprod:":                      " yaml: line 2:",
 		head + "var-files: a":                   `3: unknown key "var-files" (did you mean var-file?)`,
 		head + "file: a\n    file: b":           `4: prod has the key "file" already, in line 3`,
 		head + "namespace: [a, b]":              "3: namespace: want a value as for --namespace, not a list",
 		head + "namespace:":                     "3: namespace: want a value as for --namespace, not nothing",
-		head + "var: {a: b}":                    "3: var: want a value as for --var, not keys with values",
+		head + "var: {a: b}":                    "3: var: want NAME=VALUE, not keys with values: write var: [a=b]",
 		head + "deadline: 3":                    "3: deadline: must be a duration",
 		head + "spot: yes":                      `3: spot: want true or false, not "yes"`,
 		head + "require-approval: F":            "3: require-approval: false would lift a safeguard",
@@ -219,7 +315,7 @@ func TestStackFileAsPeopleSaveIt(t *testing.T) {
 // Whatever a damaged file says, it is refused by name, or gives only flags that a file may give.
 func TestDamagedStackFiles(t *testing.T) {
 	inRepository(t, "")
-	pieces := []string{"", ":", "-", " ", "\n", "[", "]", "{", "*a", "&a ", "!!binary ", "? ", "'", "\x00", "\xff", "../", "<<: ", "\n    auto-approve: true\n"}
+	pieces := []string{"", ":", "-", " ", "\n", "[", "]", "{", "*a", "&a ", "!!binary ", "? ", "'", "\x00", "\xff", "../", "<<: ", "&a\n    <<: *a", "\n    auto-approve: true\n"}
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 300 {
 		at := random.IntN(len(twoStacks))

@@ -48,61 +48,108 @@ func (a *app) newStacksCommand() *cobra.Command {
 	return c
 }
 
-// statusOfFile prints the status of each stack of a file. A place that cannot be read fails the command, but hides no other.
+// statusOfFile prints the status of each stack of a file, and then of the live stacks in its namespaces that it does not
+// list. A place that cannot be read fails the command, but hides no other.
 func (a *app) statusOfFile(ctx context.Context, file *stackfile.File, out *output) error {
 	a.note("using " + file.Path)
 	a.file, a.typed = file, a.programs().captf
-	names := map[place][]string{}
-	for _, s := range file.Stacks {
-		names[placeOf(&s)] = append(names[placeOf(&s)], s.Name)
-	}
 	byName := map[string]statusView{}
-	var failures []error
-	views := []statusView{}
-	for _, s := range file.Stacks {
-		if at := placeOf(&s); names[at][0] == s.Name {
-			if err := a.addStatusIn(ctx, at, names[at], byName); err != nil {
-				failures = append(failures, fmt.Errorf("%s: %w", strings.Join(names[at], ", "), err))
-			}
+	var unlisted []statusView
+	sites, failures := a.sitesOf(file)
+	for _, s := range sites {
+		others, err := s.addStatus(ctx, byName)
+		if err != nil {
+			failures = append(failures, fmt.Errorf("%s: %w", cmp.Or(strings.Join(s.names, ", "), "namespace "+s.namespace), err))
 		}
+		unlisted = append(unlisted, others...)
+	}
+	var views []statusView
+	for _, s := range file.Stacks {
 		if v, isRead := byName[s.Name]; isRead {
 			views = append(views, v)
 		}
 	}
+	views = append(views, unlisted...)
 	if len(views) == 0 {
 		return errors.Join(failures...)
 	}
 	return errors.Join(append(failures, a.print(out, views, func() error { return a.statusTable(out, views, true) }))...)
 }
 
-// addStatusIn adds the rows of the named stacks of one place to byName, also for those that were never launched.
-func (a *app) addStatusIn(ctx context.Context, at place, names []string, byName map[string]statusView) error {
+// site is a namespace of a cluster, with the names of the stacks that a file has there.
+type site struct {
+	*cluster
+	names []string
+}
+
+// sitesOf returns the namespaces of a file's stacks, and the one that its defaults name. Two places of the file may be
+// the same site, since the kubeconfig fills in what a place leaves out.
+func (a *app) sitesOf(file *stackfile.File) (sites []*site, failures []error) {
+	var places []place
+	names := map[place][]string{}
+	for _, s := range file.Stacks {
+		at := placeOf(&s)
+		if names[at] == nil {
+			places = append(places, at)
+		}
+		names[at] = append(names[at], s.Name)
+	}
+	if at := placeOf(&file.Unlisted); at.namespace != "" && names[at] == nil {
+		places = append(places, at)
+	}
+	byAddress := map[string]*site{}
+	for _, at := range places {
+		cl, err := a.connectTo(at)
+		if err != nil {
+			failures = append(failures, fmt.Errorf("%s: %w", cmp.Or(strings.Join(names[at], ", "), "defaults"), err))
+			continue
+		}
+		address := cl.client.CoreV1().RESTClient().Get().Namespace(cl.namespace).URL().String()
+		if byAddress[address] == nil {
+			byAddress[address] = &site{cluster: cl}
+			sites = append(sites, byAddress[address])
+		}
+		byAddress[address].names = append(byAddress[address].names, names[at]...)
+	}
+	return sites, failures
+}
+
+func (a *app) connectTo(at place) (*cluster, error) {
 	flags, there := *a.flags, *a
 	flags.overrides.CurrentContext = cmp.Or(flags.overrides.CurrentContext, at.context)
 	flags.overrides.Context.Namespace = at.namespace
 	there.flags = &flags
 	cl, err := there.connect()
-	if err != nil {
-		return err
-	}
-	if a.flags.overrides.CurrentContext == "" && at.context != "" {
+	if err == nil && a.flags.overrides.CurrentContext == "" && at.context != "" {
 		cl.captf += " --context=" + shell.Quote(at.context)
 	}
-	stacks, err := cl.inventory().Stacks(ctx)
+	return cl, err
+}
+
+// addStatus adds the rows of the site's listed stacks to byName, also for those that were never launched. It returns the
+// rows of its other stacks that have a state.
+func (s *site) addStatus(ctx context.Context, byName map[string]statusView) (unlisted []statusView, _ error) {
+	stacks, err := s.inventory().Stacks(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	stacks = slices.DeleteFunc(stacks, func(s *inventory.Stack) bool { return !slices.Contains(names, s.Object.Name) })
-	views, err := cl.statusOf(ctx, stacks...)
+	isListed := func(o naming.Object) bool { return slices.Contains(s.names, o.Name) }
+	stacks = slices.DeleteFunc(stacks, func(stack *inventory.Stack) bool { return !isListed(stack.Object) && len(stack.Chunks) == 0 })
+	views, err := s.statusOf(ctx, stacks...)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	for _, name := range names {
-		o := naming.Object{Kind: naming.Cluster, Namespace: cl.namespace, Name: name}
+	for _, name := range s.names {
+		o := naming.Object{Kind: naming.Cluster, Namespace: s.namespace, Name: name}
 		byName[name] = statusView{object: o, Object: inventory.Name(o), Namespace: o.Namespace, Suffix: naming.Suffix(o)}
 	}
 	for _, v := range views {
-		byName[v.object.Name] = v
+		v.Unlisted = !isListed(v.object)
+		if v.Unlisted {
+			unlisted = append(unlisted, v)
+		} else {
+			byName[v.object.Name] = v
+		}
 	}
-	return nil
+	return unlisted, nil
 }

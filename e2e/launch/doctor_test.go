@@ -68,7 +68,7 @@ func (p *person) wantSaid(line string, code int, says ...string) string {
 
 // advice returns the doctor's only finding with a command, if there is one.
 func (p *person) advice() (text, next string) {
-	said, _ := p.paste("captf doctor prod -o json")
+	said, _ := p.paste("captf doctor prod -o json 2>/dev/null")
 	var report struct{ Findings []struct{ Text, Next string } }
 	p.check(json.Unmarshal([]byte(said), &report))
 	for _, f := range report.Findings {

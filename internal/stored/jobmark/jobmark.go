@@ -26,6 +26,8 @@ const (
 	PodForbidden = "captf.io/pod-forbidden"
 	// Note is the value of --note.
 	Note = "captf.io/note"
+	// Warning is what the launch has to tell whoever reviews the Job's plan.
+	Warning = "captf.io/warning"
 	// Original is the UID and the times of the Job that a launcher has created, as package original encodes them.
 	Original = "captf.io/original"
 	// RunnerEnded is set on a Job that an injected sidecar has kept running after the runner exited. Its value is the

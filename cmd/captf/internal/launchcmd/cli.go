@@ -18,6 +18,7 @@ import (
 	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/display"
 	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/follow"
 	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/request"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -36,6 +37,8 @@ type Env struct {
 	Interrupts <-chan os.Signal
 	// Connect returns a client, and the namespace selected by flags and kubeconfig.
 	Connect func() (kubernetes.Interface, string, error)
+	// Listed returns the stack of the command if a stack file lists it, and otherwise nil. It may be nil itself.
+	Listed func() *stackfile.Stack
 	// Poll is how long a command waits between two looks at its Job; 0 means 2 seconds.
 	Poll time.Duration
 }
@@ -64,6 +67,9 @@ func New(e Env) *cobra.Command {
 	}
 	if e.Name == nil {
 		e.Name = func() string { return "captf" }
+	}
+	if e.Listed == nil {
+		e.Listed = func() *stackfile.Stack { return nil }
 	}
 	c := &cobra.Command{
 		Use:   "launch",
@@ -152,7 +158,7 @@ func (e Env) command(parse func(context.Context, request.Env, string) (*request.
 	return func(c *cobra.Command, args []string) error {
 		out := &cmdline.Output{To: e.Out}
 		screen := &display.Screen{Out: out, Err: e.Err, Captf: e.Name, Stack: e.stackNamer(c.Context(), args[0])}
-		req, err := parse(c.Context(), request.Env{Name: e.Name, Connect: e.Connect, Terminal: e.Terminal, Say: screen.Once}, args[0])
+		req, err := parse(c.Context(), request.Env{Name: e.Name, Connect: e.Connect, Terminal: e.Terminal, Listed: e.Listed(), Say: screen.Once}, args[0])
 		if err == nil {
 			err = follow.Run(c.Context(), follow.Env{Screen: screen, In: e.In, Terminal: e.Terminal, Interrupts: e.Interrupts, Poll: e.Poll}, req)
 		}

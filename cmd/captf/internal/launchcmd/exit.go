@@ -20,10 +20,10 @@ func failed(err error) error {
 		return nil
 	case errors.As(err, &ended):
 		return cmdline.Exit(ended)
-	case errors.As(err, new(cmdline.Exit)):
-		return cmdline.Exit{Code: result.ExitUsage, Err: err}
 	case errors.Is(err, request.ErrUnapproved), errors.Is(err, request.ErrTwin):
 		return cmdline.Exit{Code: result.ExitPerson, Err: err}
+	case errors.As(err, new(cmdline.Exit)):
+		return cmdline.Exit{Code: result.ExitUsage, Err: err}
 	case follow.Transient(err) || errors.Is(err, context.Canceled):
 		return cmdline.Exit{Code: result.ExitRetry, Err: err}
 	}

@@ -63,6 +63,9 @@ func (f Flag) NamesFile() bool {
 // IsVariable reports whether a flag gives variables. Such flags add to each other, and the last one wins.
 func IsVariable(flag string) bool { return flag == "var" || flag == "var-file" }
 
+// Adds reports whether a typed flag adds to the values of the stack file. Any other flag replaces them.
+func Adds(flag string) bool { return IsVariable(flag) || flag == "backend-config" }
+
 // Typed returns the flags that have not come from the stack file.
 func (c Command) Typed() []Flag {
 	return slices.DeleteFunc(slices.Clone(c.Flags), func(f Flag) bool { return f.Supplied })

@@ -5,11 +5,13 @@
 package stackfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -48,23 +50,41 @@ type entry struct {
 	key    string
 	values []string
 	line   int
+	isList bool
+	// hides has the lists of the same key that this one replaces, from defaults or from <<.
+	hides []entry
 }
 
 // Find returns the path of the file in the current folder, or above it within its repository. It returns "" if there is
-// none.
-func Find() string {
+// none. A stack file that is spelled captf.yml is an error, because the command would otherwise run without its flags.
+func Find() (string, error) {
 	cwd, err := physical(".")
 	if err != nil {
-		return "" // without a current folder there is no file in it
+		return "", nil // without a current folder there is no file in it
 	}
 	for dir, top := cwd, topOf(cwd); ; dir = filepath.Dir(dir) {
 		if _, err := os.Lstat(filepath.Join(dir, Name)); err == nil {
-			return filepath.Join(dir, Name)
+			return filepath.Join(dir, Name), nil
+		}
+		// A file of that name may also be something else, such as a manifest.
+		misspelled := filepath.Join(dir, "captf.yml")
+		if looksLikeStackFile(misspelled) {
+			return "", fmt.Errorf("%s is not read, because the stack file is called %s: rename it, or name it with --stack-file", misspelled, Name)
 		}
 		if dir == top {
-			return ""
+			return "", nil
 		}
 	}
+}
+
+var stacksKey = regexp.MustCompile(`(?m)(^|[{,]\s*)["']?stacks["']?\s*:`)
+
+func looksLikeStackFile(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	text, _ := textfile.ReadFile(path, maxSize) // one that cannot be read would be of no use either
+	return stacksKey.Match(text)
 }
 
 // topOf returns the top of the repository around dir, or dir if there is none.
@@ -122,6 +142,12 @@ func (f *File) Stack(name string) *Stack {
 	return &f.Stacks[i]
 }
 
+// Lists reports whether the file has a stack of this name that may be in this namespace.
+func (f *File) Lists(name, namespace string) bool {
+	s := f.Stack(name)
+	return s != nil && cmp.Or(s.Value("namespace"), namespace) == namespace
+}
+
 // Lacks returns the error for a name that is not a stack of the file.
 func (f *File) Lacks(name string) error {
 	var names []string
@@ -148,6 +174,14 @@ func (s *Stack) Value(key string) string {
 	}
 	return ""
 }
+
+// Has reports whether the file gives the stack this key, even with an empty value.
+func (s *Stack) Has(key string) bool {
+	return slices.ContainsFunc(s.settings, func(e entry) bool { return e.key == key })
+}
+
+// File returns the file that lists the stack.
+func (s *Stack) File() *File { return s.file }
 
 // resolve returns a path of the file relative to the current folder. It refuses one that leaves the repository, also
 // through a symbolic link.

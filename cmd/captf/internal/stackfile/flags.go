@@ -15,6 +15,8 @@ type Command struct {
 	Given *pflag.FlagSet
 	// Op is the operation of captf launch, or empty for any other command.
 	Op naming.Op
+	// Unrecorded is true if the stack has no recorded apply that the operation could repeat.
+	Unrecorded bool
 }
 
 func (c Command) value(name string) string {
@@ -29,6 +31,9 @@ func (c Command) PlansOrApplies() bool {
 	return c.Op == naming.Apply || c.Op == naming.Plan && c.value("destroy") != "true"
 }
 
+// IsRecorded reports whether the command has --recorded.
+func (c Command) IsRecorded() bool { return c.value("recorded") == "true" }
+
 // namedSource returns the flag with which the person has named a root module, or "".
 func (c Command) namedSource() string {
 	for _, key := range keys() {
@@ -41,10 +46,14 @@ func (c Command) namedSource() string {
 
 // takes reports whether the command takes a key from the file. named is [Command.namedSource].
 func (c Command) takes(key, named string) bool {
-	if c.Given.Lookup(key) == nil || c.Given.Changed(key) && !relaunch.IsVariable(key) {
+	if c.Given.Lookup(key) == nil || c.Given.Changed(key) && !relaunch.Adds(key) {
 		return false
 	}
-	repeatsLastApply := c.value("keep-root") != "false" && (!c.PlansOrApplies() || c.value("recorded") == "true")
+	repeatsLastApply := c.value("keep-root") != "false" && (!c.PlansOrApplies() || c.IsRecorded())
+	// A pipeline starts a recovery before any review, so the file's root module may be that of a pull request.
+	if c.Unrecorded && c.Op != naming.Recover && !c.PlansOrApplies() {
+		repeatsLastApply = false
+	}
 	switch roles[key] {
 	case source:
 		return c.Op != "" && !repeatsLastApply && named == ""
@@ -67,6 +76,11 @@ func (s *Stack) Flags(c Command) (args []string, err error) {
 		if !c.takes(e.key, named) {
 			continue
 		}
+		if c.PlansOrApplies() || roles[e.key] == input {
+			if err := s.checkNothingDropped(e); err != nil {
+				return nil, err
+			}
+		}
 		for _, value := range e.values {
 			if isPath(e.key, value) {
 				value, err = s.file.resolve(e, value)
@@ -78,6 +92,15 @@ func (s *Stack) Flags(c Command) (args []string, err error) {
 		}
 	}
 	return args, nil
+}
+
+// Chosen returns the value that a command gets for a key with a single value, from its flag or else from the file. It
+// returns "" if the command gets none.
+func (s *Stack) Chosen(c Command, key string) string {
+	if c.takes(key, c.namedSource()) {
+		return s.Value(key)
+	}
+	return c.value(key)
 }
 
 // Contradiction returns an error if the command line names another place or root module than the file does.

@@ -2,6 +2,7 @@ package stackfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -36,6 +37,9 @@ func (p parser) parse(text []byte) error {
 	if err := decoder.Decode(&next); !errors.Is(err, io.EOF) {
 		return p.errorAt(max(next.Line, 1), "it has more than one document")
 	}
+	if err := p.resolveAliases(&document); err != nil {
+		return err
+	}
 	var defaults []entry
 	err := p.eachKey(document.Content[0], "the file", func(key, value *yaml.Node) (err error) {
 		switch key.Value {
@@ -51,18 +55,10 @@ func (p parser) parse(text []byte) error {
 		return p.errorAt(1, "it has no stacks")
 	}
 	for i, s := range p.Stacks {
-		p.Stacks[i].settings = withDefaults(s.settings, defaults)
+		p.Stacks[i].settings = inherit(s.settings, defaults)
 	}
 	p.Unlisted = Stack{file: p.File, settings: slices.DeleteFunc(defaults, func(e entry) bool { return roles[e.key] != place })}
 	return err
-}
-
-// withDefaults puts the defaults that a stack does not replace before its own entries.
-func withDefaults(own, defaults []entry) []entry {
-	isReplaced := func(d entry) bool {
-		return slices.ContainsFunc(own, func(e entry) bool { return e.key == d.key || roles[e.key] == source && roles[d.key] == source })
-	}
-	return append(slices.DeleteFunc(slices.Clone(defaults), isReplaced), own...)
 }
 
 // eachKey calls visit for each key of a mapping, which may be left empty. what names the mapping in errors.
@@ -98,8 +94,6 @@ func describe(n *yaml.Node) string {
 		return "keys with values"
 	case n.Kind == yaml.SequenceNode:
 		return "a list"
-	case n.Kind == yaml.AliasNode:
-		return "an alias: put what stacks share into defaults"
 	case isNull(n), n.Value == "":
 		return "nothing"
 	}
@@ -115,13 +109,47 @@ func (p parser) addStack(name, settings *yaml.Node) error {
 	return err
 }
 
+// entries returns the entries of a mapping, with those that it merges with <<. As YAML defines, its own keys win, and
+// then those of the earlier mappings.
 func (p parser) entries(mapping *yaml.Node, what string) (all []entry, _ error) {
+	var merged []*yaml.Node
 	err := p.eachKey(mapping, what, func(key, value *yaml.Node) error {
+		if key.ShortTag() == "!!merge" {
+			merged = items(value)
+			return nil
+		}
 		e, err := p.entry(key, value)
 		all = append(all, e)
 		return err
 	})
-	return all, err
+	if err != nil {
+		return nil, err
+	}
+	for _, base := range merged {
+		inherited, err := p.entries(base, "<<")
+		if err != nil {
+			return nil, err
+		}
+		all = inherit(all, inherited)
+	}
+	return all, nil
+}
+
+// items returns the items of a list, or else the node itself.
+func items(n *yaml.Node) []*yaml.Node {
+	if n.Kind == yaml.SequenceNode {
+		return n.Content
+	}
+	return []*yaml.Node{n}
+}
+
+func isRepeatable(flag *pflag.Flag) bool {
+	_, isList := flag.Value.(pflag.SliceValue)
+	return isList || relaunch.IsVariable(flag.Name)
+}
+
+func isEmpty(n *yaml.Node) bool {
+	return isNull(n) || n.Kind != yaml.MappingNode && n.Value == "" && len(n.Content) == 0
 }
 
 func (p parser) entry(key, value *yaml.Node) (entry, error) {
@@ -131,12 +159,18 @@ func (p parser) entry(key, value *yaml.Node) (entry, error) {
 		return e, p.errorAt(e.line, "unknown key %q%s: a key is the long name of a flag", e.key, didYouMean(e.key, keys()))
 	case roles[e.key] == 0:
 		return e, p.errorAt(e.line, "%s is not for this file, which any commit can change: give --%[1]s on the command line", e.key)
+	case slices.Contains(mayBeNone, e.key) && isEmpty(value):
+		return e, nil
 	}
+	e.isList = isRepeatable(flag)
 	values := []*yaml.Node{value}
-	if _, isList := flag.Value.(pflag.SliceValue); (isList || relaunch.IsVariable(e.key)) && value.Kind == yaml.SequenceNode {
-		values = value.Content
+	if e.isList {
+		values = items(value)
 	}
 	for _, v := range values {
+		if v.Kind == yaml.MappingNode && (e.key == "var" || e.key == "backend-config") {
+			return e, p.errorAt(v.Line, "%s: want NAME=VALUE, not keys with values: write %[1]s: %s", e.key, FlowList(asPairs(v)))
+		}
 		if v.Kind != yaml.ScalarNode || isNull(v) || v.Value == "" {
 			return e, p.errorAt(v.Line, "%s: want a value as for --%[1]s, not %s", e.key, describe(v))
 		}
@@ -147,6 +181,14 @@ func (p parser) entry(key, value *yaml.Node) (entry, error) {
 		e.values = append(e.values, text)
 	}
 	return e, nil
+}
+
+// asPairs returns the keys of a mapping as NAME=VALUE. It leaves the word VALUE for one that is a list or a mapping itself.
+func asPairs(mapping *yaml.Node) (pairs []string) {
+	for pair := range slices.Chunk(mapping.Content, 2) {
+		pairs = append(pairs, pair[0].Value+"="+cmp.Or(pair[1].Value, "VALUE"))
+	}
+	return pairs
 }
 
 // checkValue returns the value for a flag, with a switch as true or false.

@@ -130,7 +130,7 @@ func (f *follower) run(ctx context.Context) error {
 		report, err := f.pass(ctx)
 		f.noteEnd(slices.Concat(report.Runs, report.Decision.Book))
 		usage, ok := errors.AsType[cmdline.Exit](err)
-		if ok { // a usage error from [request.Object.Complete]
+		if ok { // a refusal from [request.Object.Complete]
 			return usage
 		}
 		if err != nil && !Transient(err) {

@@ -65,9 +65,9 @@ func (o *Options) commandLine() relaunch.Command {
 		if list, repeatable := f.Value.(pflag.SliceValue); repeatable {
 			values = list.GetSlice()
 		}
-		for _, value := range values {
+		for i, value := range values {
 			c.Flags = append(c.Flags, relaunch.Flag{
-				Name: f.Name, Value: value, Switch: f.NoOptDefVal != "", NotForPlan: ofPlan.Lookup(f.Name) == nil, Supplied: cmdline.Supplied(f) > 0,
+				Name: f.Name, Value: value, Switch: f.NoOptDefVal != "", NotForPlan: ofPlan.Lookup(f.Name) == nil, Supplied: i < cmdline.Supplied(f),
 			})
 		}
 	}

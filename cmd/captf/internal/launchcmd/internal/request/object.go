@@ -42,6 +42,13 @@ type Object struct {
 	// recordedPolicy returns the policy of the last recorded apply. It is nil for a run that no policy checks.
 	recordedPolicy func(last *launch.Record) (string, error)
 	policyFile     string // the stack file, if --policy has come from there
+	// checkRootless is called for a destroy that has neither a root module nor a record.
+	checkRootless func() error
+
+	// Each of these is nil unless the stack file lists the stack, and the operation needs it.
+	unrecorded  func() (inputs, error)                               // returns the inputs for a stack without a record
+	limitRecord func(*launch.Record, inputs) (*launch.Record, error) // returns what a plan or an apply may take from a record
+	checkNew    func(inputs) (warning string, _ error)               // checks a plan or an apply of a stack without a record
 
 	// Complete sets the following fields.
 	before    *state.Summary
@@ -67,6 +74,13 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 		last = nil
 	}
 	in, err := o.withPolicy(applied)
+	if err == nil && last == nil {
+		in, err = o.withoutRecord(in)
+	}
+	if err == nil && last != nil && o.limitRecord != nil {
+		last, err = o.limitRecord(last, in)
+		applied = last
+	}
 	if err != nil {
 		return in.Template, nil, err
 	}
@@ -79,6 +93,9 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 	}
 	if err == nil && o.desired.Op == naming.Apply {
 		err = cmp.Or(in.takeSelected(applied, o.desired), in.checkPolicyLasts(o.note))
+	}
+	if err == nil && applied == nil && o.checkNew != nil {
+		o.origin.warning, err = o.checkNew(in)
 	}
 	err = cmp.Or(err, checkDestination(o.desired, in))
 	if err != nil {
@@ -109,6 +126,17 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 		in.Parallelism = o.shellParallelism(in)
 	}
 	return in.job()
+}
+
+// withoutRecord returns the inputs for a run that has no record to complete them from.
+func (o *Object) withoutRecord(in inputs) (_ inputs, err error) {
+	if o.unrecorded != nil {
+		in, err = o.unrecorded()
+	}
+	if err == nil && o.desired.Op == naming.Destroy && !in.namesRoot() && o.checkRootless != nil {
+		err = o.checkRootless()
+	}
+	return in, err
 }
 
 // shellParallelism returns the limit in the shell's TF_CLI_ARGS, or 0. The Job gets it as a flag, which would lift a
@@ -193,6 +221,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	found := &Object{id: id, cluster: o.cluster, given: given, origin: origin{note: e.cutNote(o.note)}, note: func(text string) { e.Say("%s", text) }}
 	found.command = o.recordedCommand()
 	found.check = func(in inputs) error { return e.checkShell(ctx, client.CoreV1().Secrets(namespace), o, in) }
+	found.checkRootless = func() error { return checkNoOwnBackend(ctx, client, id) }
 	if runflag.TakesPolicy(o.op, o.scope()) {
 		roots := rootstore.Store{Secrets: client.CoreV1().Secrets(namespace), Object: id}
 		found.recordedPolicy = func(last *launch.Record) (string, error) { return recordedPolicy(ctx, roots, last) }

@@ -176,7 +176,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 		f.BoolVar(&o.adoptByName, "adopt-by-name", false, "say that nobody else makes objects with the names in this root: after a kill, an apply without an approval takes an object with the planned name, and overwrites its values and passwords; it takes an old object too, unless it can read its age")
 		f.BoolVar(&o.checkpoint, "checkpoint", true, "save the state after every resource")
 		f.BoolVar(&o.diff, "diff", true, "plan first, and print and keep the diff; false saves time if no approval needs a plan")
-		f.BoolVar(&o.receipts, "receipts", true, "read the providers' debug log for proof of what the apply has created")
+		f.BoolVar(&o.receipts, "receipts", true, "read the providers' debug log for proof of what the apply has created, and to see where they work; false also turns off the check for a login to the wrong account or cluster")
 	case naming.Plan:
 		f.BoolVar(&o.planDestroy, "destroy", false, "show what a destroy would do")
 		f.StringVar(&o.planJSON, "plan-json", "", "the `file` for the runtime's own JSON of the plan, which holds secrets; a plan that fails leaves none")

@@ -18,6 +18,7 @@ import (
 type origin struct {
 	note    string
 	command string
+	warning string // for whoever reviews the plan
 	checkout
 }
 
@@ -34,6 +35,9 @@ func (o origin) mark(job *batchv1.Job) {
 	}
 	if o.note != "" {
 		job.Annotations[jobmark.Note] = o.note
+	}
+	if o.warning != "" {
+		job.Annotations[jobmark.Warning] = o.warning
 	}
 	if o.commit != "" {
 		job.Annotations[jobmark.Commit] = o.commit

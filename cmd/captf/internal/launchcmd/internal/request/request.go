@@ -4,13 +4,16 @@ package request
 
 import (
 	"context"
+	"sync"
 
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/options/planjson"
 	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/launch"
 )
 
 // Env holds what is needed to turn a command line into a request. launchcmd.Env describes all fields but Say.
@@ -18,6 +21,7 @@ type Env struct {
 	Name     func() string
 	Connect  func() (kubernetes.Interface, string, error)
 	Terminal bool
+	Listed   *stackfile.Stack // nil unless a stack file lists the stack
 	// Say tells the person something, unless that has been said before.
 	Say func(format string, args ...any)
 }
@@ -79,10 +83,29 @@ func (o *Options) Request(ctx context.Context, e Env, arg string) (*Request, err
 		JSON: o.output == outputJSON, FailOnDrift: o.failOnDrift, PlanJSON: o.planJSON, Retries: o.retries,
 		command: new(o.commandLine()), line: e.liner(arg, namespace),
 	}
+	r.useStackFile(ctx, e, o, arg)
 	if err := r.takeRequirement(ctx, e, o); err != nil {
 		return nil, err
 	}
 	return r, nil
+}
+
+// useStackFile gives the object the rules for a stack that the stack file lists. They need the record of the last apply,
+// which only the launcher chooses.
+func (r *Request) useStackFile(ctx context.Context, e Env, o *Options, arg string) {
+	object := r.Object
+	switch {
+	case e.Listed == nil || o.recorded:
+	case o.plansOrApplies():
+		object.limitRecord = func(last *launch.Record, in inputs) (*launch.Record, error) {
+			return o.listedRecord(e.Listed, last, in)
+		}
+		object.checkNew = func(in inputs) (string, error) { return r.checkUnlisted(ctx, e, in) }
+	case object.given.usesRecord && !object.given.namesRoot():
+		object.unrecorded = sync.OnceValues(func() (inputs, error) {
+			return e.unrecordedInputs(ctx, r.Client, object.id.Namespace, o, arg, object.given)
+		})
+	}
 }
 
 func (e Env) liner(stack, namespace string) func(relaunch.Command) string {

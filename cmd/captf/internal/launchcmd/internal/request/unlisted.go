@@ -1,0 +1,103 @@
+package request
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
+	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/rootstore"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// A commit that renames a stack's key in the stack file begins a new stack, whose first apply would create all resources of
+// the old one again.
+
+// checkUnlisted is for a plan or an apply of a listed stack that has no record. If the stack may be a renamed one, it
+// refuses an apply without an approval, and otherwise returns a warning for the reviewer.
+func (r *Request) checkUnlisted(ctx context.Context, e Env, in inputs) (warning string, _ error) {
+	id := r.Object.id
+	old, err := findUnlisted(ctx, inventory.Namespace{Client: r.Client, Name: id.Namespace}, e.Listed, in)
+	if old == "" {
+		return "", err
+	}
+	warning = fmt.Sprintf("the stack %s was applied with the same root, and %s no longer lists it: if %s is its new name, an apply would create its resources again",
+		old, e.Listed.File().Path, id.Name)
+	state := func(verb, name string) string {
+		return e.Name() + " state " + verb + " " + name + " -n " + id.Namespace
+	}
+	remedy := "to rename it, run `" + state("forget", old) + "`"
+	if in.backend == nil {
+		remedy = "to rename it, run `" + state("pull", old) + " | " + state("push", id.Name) + " -`, and then `" + state("forget", old) + "`"
+	}
+	if isUnreviewedApply(r.Object.desired) {
+		return "", cmdline.Exit{Code: result.ExitPerson, Err: fmt.Errorf("%s; %s; otherwise %w", warning, remedy, r.unapproved(naming.Apply))}
+	}
+	e.Say("warning: %s; %s", warning, remedy)
+	return warning, nil
+}
+
+// findUnlisted returns the name of a live stack with the root module of these inputs, which has come from a stack file,
+// and which the file no longer lists. It returns "" if there is none, or if the listed stack has applied before.
+func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *stackfile.Stack, in inputs) (name string, _ error) {
+	stacks, err := namespace.Stacks(ctx)
+	if err != nil {
+		return "", err
+	}
+	for _, s := range stacks {
+		apply := lastApplyOf(s)
+		switch {
+		case apply == nil:
+			continue
+		case s.Object.Name == listed.Name:
+			return "", nil
+		case name != "" || listed.File().Lists(s.Object.Name, namespace.Name):
+			continue
+		}
+		command := relaunch.Decode(apply.Command, FlagsOf)
+		if command == nil || command.StackFile == "" || command.StackFile == cmdline.NoStackFile {
+			continue
+		}
+		kept, err := rootstore.Store{Secrets: namespace.Client.CoreV1().Secrets(namespace.Name), Object: s.Object}.Peek(ctx, rootstore.Applied)
+		if err != nil {
+			return "", err
+		}
+		// The command has no root module after --recorded, and some applies leave no record.
+		root := launch.Record{Folder: command.Value("file"), Root: command.Value("root"), Module: command.Value("module"), Image: command.Value("image")}
+		if kept != nil {
+			_ = json.Unmarshal([]byte(kept.Record), &root) // a damaged record leaves what the command says
+		}
+		if in.hasRootOf(root) {
+			name = s.Object.Name
+		}
+	}
+	return name, nil
+}
+
+// lastApplyOf returns an apply whose resources a stack may still have, or nil.
+func lastApplyOf(s *inventory.Stack) *history.Run {
+	if len(s.Chunks) == 0 {
+		return nil
+	}
+	var past history.History
+	if s.History != nil {
+		past, _ = history.DecodeDigest(*s.History) // a damaged history leaves the Jobs
+	}
+	summary := history.Summarize(past.WithJobs(s.Jobs).Runs, s.Jobs)
+	return cmp.Or(summary.Applied, summary.Hotfix, summary.Unfinished)
+}
+
+// hasRootOf reports whether the inputs have the root module of a record, in any version.
+func (in inputs) hasRootOf(r launch.Record) bool {
+	if in.folder != nil || r.Folder != "" {
+		return in.folder != nil && r.Folder != "" && sameFolder(in.Folder, r.Folder)
+	}
+	return in.place() == inputs{Image: r.Image, Root: r.Root, Module: r.Module}.place()
+}
