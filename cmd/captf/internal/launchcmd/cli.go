@@ -79,7 +79,7 @@ needed. The Job waits for a lock no longer than --lock-timeout. It releases the 
 and no other.
 
 An apply records its image, root, variables and outputs. The other operations take from there what you leave out;
-plan and apply take the image, the policy, the credentials and the outputs, but neither the root nor the variables.
+plan and apply take the image, the policy and the outputs, and without a stack file also the credentials.
 
 STACK is your name for the stack, such as prod. The first plan or apply creates its state.
 
