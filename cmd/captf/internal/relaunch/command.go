@@ -64,7 +64,7 @@ func (f Flag) NamesFile() bool {
 func IsVariable(flag string) bool { return flag == "var" || flag == "var-file" }
 
 // Adds reports whether a typed flag adds to the values of the stack file. Any other flag replaces them.
-func Adds(flag string) bool { return IsVariable(flag) || flag == "backend-config" }
+func Adds(flag string) bool { return IsVariable(flag) || flag == "backend-config" || flag == "include" }
 
 // Typed returns the flags that have not come from the stack file.
 func (c Command) Typed() []Flag {
