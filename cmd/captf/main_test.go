@@ -36,6 +36,7 @@ type program struct {
 	env        []string
 	in         string
 	argv0      string
+	dir        string // the current folder, if not the test's
 }
 
 // ended is the outcome of a run of captf.
@@ -57,7 +58,7 @@ func (p program) run(t *testing.T, args ...string) ended {
 		cmd.Args[0] = p.argv0
 	}
 	cmd.Env = append([]string{asProgram + "=1", "HOME=" + t.TempDir(), "PATH=" + os.Getenv("PATH"), "KUBECONFIG=" + p.kubeconfig}, p.env...)
-	cmd.Stdin = strings.NewReader(p.in)
+	cmd.Dir, cmd.Stdin = p.dir, strings.NewReader(p.in)
 	var out, errOut bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errOut
 	var exit *exec.ExitError

@@ -81,12 +81,17 @@ type Options struct {
 	// Repository also uploads every file that git tracks in the root module's repository, if those have at most 1 MiB
 	// when compressed.
 	Repository bool
-	// Include has more files and directories to upload, even if a .terraformignore names them. If it is not empty, the
-	// caller also confirms that the upload has every file that the root module reads at a path which is not known
-	// before the run.
+	// Include has more files and directories to upload, even if a .terraformignore names them. A person has typed them,
+	// so they may lie outside the repository. With one that lies inside, the caller also confirms that the upload has
+	// every file that the root module reads at a path which is not known before the run.
 	Include []string
-	// ForApply adds the checks that must not block a destroy or a drift check. They refuse a .env, .envrc or variable
-	// file that git does not track and that cannot be left out, unless Include, Given or Settings names that very file.
+	// Listed is like Include, but comes from the stack file. So it allows nothing from outside the repository.
+	Listed []string
+	// StackDir is the folder of the stack file, without symbolic links, or "". Without git, it stands for the repository.
+	StackDir string
+	// ForApply adds the checks that must not block a destroy or a drift check. They refuse a .env, an .envrc, a
+	// variable file and what an archive_file excludes, if git does not track it and it cannot be left out, unless
+	// Include, Listed, Given or Settings names that very file.
 	ForApply bool
 	// Given has the paths of the files whose content the Job gets anyway, as Variables.
 	Given []string
@@ -108,7 +113,8 @@ type Options struct {
 // .terraform, .captf, states, saved plans, what a .terraformignore names, and private files that evidently nothing reads.
 //
 // It returns an error if the root module could silently miss a file that is left out, as fileset or fileexists would.
-// The Job would then plan something else than a run on this machine.
+// The Job would then plan something else than a run on this machine. It also returns an error if the upload would have
+// anything from outside the repository, or from .git, that [Options.Include] does not name.
 func (o Options) Pack(dir string) (Upload, error) {
 	found, err := gather(dir, o)
 	if err != nil {

@@ -18,7 +18,7 @@ const includeAdvice = ": name the files or folders that it reads with --include 
 
 // checkUnknown refuses a root module that looks for files at a path which is not known before the run, as with fileset
 // or fileexists, if a matching file may be left out of the upload. The Job would take that file as missing, without an
-// error. Any --include turns the check off.
+// error. An --include within the repository turns the check off.
 func (t *tree) checkUnknown() error {
 	const problem = "%s looks for files at a path that is not known before the run, and would take a file that is not uploaded as missing"
 	if len(t.included) > 0 {
@@ -42,8 +42,8 @@ func (t *tree) checkUnknown() error {
 
 // checkHanded refuses a root module that passes a folder to a module which is not on this machine, if the Job gets only
 // a part of that folder. The module might list the folder, and silently miss files. An argument that is just "." or
-// ".." is often not meant as a path, so it is not refused, and only appears in [Upload.Omitted]. Any --include turns
-// the check off.
+// ".." is often not meant as a path, so it is not refused, and only appears in [Upload.Omitted]. An --include within
+// the repository turns the check off.
 func (t *tree) checkHanded() error {
 	if len(t.included) > 0 {
 		return nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,16 +21,50 @@ var (
 	sampleFile = lazyregexp.New(`\b(example|sample|template|dist)\b`)
 )
 
-// isUnused reports whether a file is private, and evidently of no use to the run. A provider may read a .env by default, so
-// that also has to be among the excludes of an archive.
+// isUnused reports whether a file is private or excluded from an archive, and evidently of no use to the run. A provider
+// may read a .env by default, so that also has to be among the excludes of an archive.
 func (t *tree) isUnused(path string) bool {
-	if !t.isPrivate(path) || isAmong(t.given, path) {
+	isCandidate := t.isPrivate(path) || t.isExcluded(path)
+	if !isCandidate || isAmong(t.given, path) {
 		return false
 	}
 	if target, err := filepath.EvalSymlinks(path); err == nil && target != path && t.readers.MayRead(target) {
 		return false
 	}
 	return (varFile().MatchString(path) || t.readers.Excludes(path)) && !t.readers.MayRead(path)
+}
+
+// addReadThroughLinks adds the files that seemed unused, but that the run may read through a link to a folder around them.
+func (t *tree) addReadThroughLinks() error {
+	for before := -1; before != len(t.entries); { // an added file may be another such link
+		before = len(t.entries)
+		links := map[string][]string{} // by their target
+		for link, e := range t.entries {
+			if e.target != "" {
+				links[e.target] = append(links[e.target], link)
+			}
+		}
+		for _, path := range slices.Sorted(maps.Keys(t.unused)) {
+			if t.has(path) || !t.mayReadThrough(links, path) {
+				continue
+			}
+			if err := t.add(path); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (t *tree) mayReadThrough(links map[string][]string, path string) bool {
+	for dir := filepath.Dir(path); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		for _, link := range links[dir] {
+			if t.readers.MayRead(filepath.Join(link, within(dir, path))) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // checkPrivate refuses the private files in the upload that the run does not seem to need, because colleagues can read
@@ -47,15 +82,26 @@ func (t *tree) checkPrivate(settings []fs.FileInfo) error {
 		}
 	}
 	private := slices.DeleteFunc(t.files(), func(path string) bool {
-		return !t.isPrivate(path) || slices.Contains(t.exempt, path) || isAmong(t.given, path) || isAmong(settings, path) || linked[path] || t.readers.Reads(path)
+		return !t.isPrivate(path) || t.isConfirmed(path) || isAmong(t.given, path) || isAmong(settings, path) || linked[path] || t.readers.Reads(path)
 	})
 	if len(private) == 0 {
 		return nil
 	}
 	first := cmp.Or(privateLink[private[0]], private[0]) // a link brings its target along, whatever the rules say of that
+	// Advise one line for a whole folder, such as .venv.
+	for t.isExcluded(filepath.Dir(first)) {
+		first = filepath.Dir(first)
+	}
 	dir := t.ignoredFrom(first)
 	return fmt.Errorf("git does not track %s, and the upload is stored in the cluster: leave out each that no script or module reads, as with the line /%s in %s; "+
 		"only if the run needs one, confirm it, as with --include %s", t.firstNames(private), within(dir, first), shell.Quote(filepath.Join(dir, ignoreFile)), shell.Quote(first))
+}
+
+// isConfirmed reports whether the user has included that very file, or an excluded folder around it.
+func (t *tree) isConfirmed(path string) bool {
+	return slices.ContainsFunc(t.exempt, func(named string) bool {
+		return named == path || subpath.Contains(named, path) && t.isExcluded(named)
+	})
 }
 
 // ignoredFrom returns a folder whose .terraformignore has a say about a file. It avoids the file's own folder, which the
@@ -84,10 +130,26 @@ func isAmong(files []fs.FileInfo, path string) bool {
 }
 
 // isPrivate reports whether git does not track a file, and its name is one under which people keep the secrets of their
-// shell or of an environment. Without git, nothing tells a private variable file from a shared one.
+// shell or of an environment, or an archive excludes it. Without git, nothing tells a private variable file from a shared
+// one, and the same goes for what an archive excludes.
 func (t *tree) isPrivate(path string) bool {
+	if t.workTree != "" && t.isExcluded(path) {
+		return true
+	}
 	name := filepath.Base(path)
 	isLoaded := filepath.Dir(path) == t.root && root.IsAutoLoaded(name)
 	hasValues := varFile().MatchString(name) && !isLoaded && t.workTree != ""
 	return (envFile().MatchString(name) || hasValues) && !sampleFile().MatchString(name) && !t.tracked[path]
+}
+
+// isExcluded reports whether an archive_file excludes a file or a folder that git does not track. What the runtime reads
+// by itself does not count: an archive of the root module's folder often excludes terraform.tfvars and the .tf files.
+func (t *tree) isExcluded(path string) bool {
+	if t.tracked[path] || t.trackedDirs[path] || !t.readers.Excludes(path) {
+		return false
+	}
+	name := filepath.Base(path)
+	isPlugin := subpath.Contains(filepath.Join(t.root, "terraform.d"), path)
+	isRuntimes := root.IsConfig(name) || filepath.Dir(path) == t.root && root.IsRead(name) || isPlugin
+	return !isRuntimes && !subpath.Contains(path, t.root)
 }

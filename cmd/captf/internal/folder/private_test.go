@@ -17,13 +17,16 @@ import (
 
 func TestPrivateFileIsLeftOutOnlyOnEvidence(t *testing.T) {
 	const (
-		unknown = `locals { a = fileset(data.a.b.dir, "*") }`
-		archive = "data \"archive_file\" \"a\" {\nsource_dir = \"../api\"\n"
-		skips   = archive + "excludes = [\".env\"]\n}\n"
-		program = `data "external" "a" { program = ["./a"] }`
-		remote  = `module "m" { source = "a/b/c" }`
-		stage   = track + `touch stage.tfvars`
-		api     = track + `mkdir ../api; touch ../api/.env ../api/app.py`
+		unknown   = `locals { a = fileset(data.a.b.dir, "*") }`
+		archive   = "data \"archive_file\" \"a\" {\nsource_dir = \"../api\"\n"
+		skips     = archive + "excludes = [\".env\"]\n}\n"
+		program   = `data "external" "a" { program = ["./a"] }`
+		remote    = `module "m" { source = "a/b/c" }`
+		stage     = track + `touch stage.tfvars`
+		api       = track + `mkdir ../api; touch ../api/.env ../api/app.py`
+		skipsMore = archive + "excludes = [\".venv\", \"*.json\"]\n}\n"
+		more      = api + `; rm ../api/.env; mkdir -p ../api/.venv/lib; touch ../api/keys.json ../api/.venv/lib/a ../api/.venv/lib/b`
+		ownFolder = "data \"archive_file\" \"a\" {\nsource_dir = path.module\nexcludes = [\"*.tf*\", \".terraform*\", \"terraform.d\"]\n}\n"
 	)
 	for name, row := range map[string]struct{ config, script, include, given, settings, refusal, kept, leftOut string }{
 		"files of a shell":        {script: track + `touch .env .envrc .env.local`, refusal: `[".env" ".env.local" ".envrc"]`},
@@ -44,6 +47,19 @@ func TestPrivateFileIsLeftOutOnlyOnEvidence(t *testing.T) {
 		"excluded from the archive": {config: skips, script: api, kept: "../api/app.py", leftOut: "../api/.env"},
 		"the backend's settings":    {script: stage, settings: "stage.tfvars", leftOut: "stage.tfvars"},
 		"those beside a program":    {config: program, script: stage, settings: "stage.tfvars", kept: "stage.tfvars"},
+
+		"any file that an archive excludes":      {config: skipsMore, script: more, kept: "../api/app.py", leftOut: "../api/keys.json"},
+		"any folder":                             {config: skipsMore, script: more + `; truncate -s 600M ../api/.venv/big; ln -s "$PWD/../../.." ../api/.venv/out`, leftOut: "../api/.venv/lib/a"},
+		"excluded, without git":                  {config: skipsMore, script: strings.TrimPrefix(more, track), leftOut: "../api/keys.json"},
+		"excluded beside a program, without git": {config: skipsMore + program, script: strings.TrimPrefix(more, track), kept: "../api/keys.json"},
+		"excluded but tracked":                   {config: skipsMore, script: more + `; git add ../api/keys.json`, kept: "../api/keys.json"},
+		"excluded but read":                      {config: skipsMore + `locals { a = file("../api/keys.json") }`, script: more, kept: "../api/keys.json"},
+		"excluded but loaded":                    {config: ownFolder, script: track + `touch new.tf terraform.tfvars .terraform.lock.hcl; mkdir terraform.d; touch terraform.d/p`, kept: "terraform.d/p"},
+		"excluded beside a program":              {config: skipsMore + program, script: more, refusal: "../api/.venv/lib/a"},
+		"an excluded folder is confirmed":        {config: skipsMore + program, script: more + `; rm ../api/keys.json`, include: "../api/.venv", kept: "../api/.venv/lib/a"},
+		"excluded, but packed through a link": {
+			config: skipsMore, script: more + `; ln -s .venv/lib ../api/lib`, refusal: "../api/.venv/lib/a",
+		},
 
 		"a program may read it":           {config: program, script: stage, refusal: "stage.tfvars"},
 		"a local command may":             {config: `data "local_command" "a" { command = "./a" }`, script: stage, refusal: "stage.tfvars"},
@@ -91,6 +107,19 @@ func TestPrivateFileIsLeftOutOnlyOnEvidence(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestExcludedFolderLeavesNoTrace(t *testing.T) {
+	const config = "data \"archive_file\" \"a\" {\nsource_dir = \"api\"\nexcludes = [\".venv/**\"]\n}"
+	upload, err := Options{ForApply: true}.Pack(repository(t, config, track+`mkdir -p api/.venv/lib api/empty; touch api/.venv/lib/a`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	job, err := unpack(t, upload)
+	if err != nil {
+		t.Fatal(err)
+	}
+	sh(t, job, `test -d api/empty -a ! -e api/.venv`)
 }
 
 var ignoreAdvice = regexp.MustCompile(`the line (\S+) in '?(.*\.terraformignore)`)

@@ -76,6 +76,9 @@ func (t *tree) addRead(read usage.Read, path string) error {
 	if err != nil || info.IsDir() && read.Glob == "" {
 		return nil // a module may write it
 	}
+	if err := t.checkLimit(path); err != nil {
+		return err
+	}
 	excluded, err := t.excludes(path, info.IsDir())
 	if err != nil {
 		return err

@@ -4,11 +4,11 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/repo"
 	"github.com/captf/captf-runner/internal/files/subpath"
 )
 
@@ -82,26 +82,19 @@ func (t *tree) addTracked(dir string) (fits bool, err error) {
 // trackedAround returns the top of the repository in which dir is, and its files and submodules. There are none if git is
 // missing or tracks nothing in dir: the repository may then be an unrelated one, such as a home directory.
 func trackedAround(dir string) (top string, files map[string]bool) {
-	for top = dir; ; top = filepath.Dir(top) {
-		if _, err := os.Lstat(filepath.Join(top, ".git")); err == nil {
-			break
-		}
-		if filepath.Dir(top) == top {
-			return "", nil
-		}
-	}
-	var list []byte
+	top = repo.Top(dir)
+	var list string
 	// Only the second listing is sure to have a submodule that is not checked out.
 	for _, mode := range []string{"--recurse-submodules", "--cached"} {
-		names, err := exec.Command("git", "-C", top, "-c", "core.fsmonitor=false", "ls-files", "-z", mode).Output()
+		names, err := repo.Git(dir, "ls-files", "-z", mode)
 		if err != nil {
 			return "", nil
 		}
-		list = append(list, names...)
+		list += names
 	}
 	files = map[string]bool{}
 	related := false
-	for name := range strings.FieldsFuncSeq(string(list), func(r rune) bool { return r == 0 }) {
+	for name := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == 0 }) {
 		file := filepath.Join(top, name)
 		files[file] = true
 		related = related || subpath.Contains(dir, file)
@@ -110,4 +103,15 @@ func trackedAround(dir string) (top string, files map[string]bool) {
 		return "", nil
 	}
 	return top, files
+}
+
+// foldersOf returns every folder above one of the files.
+func foldersOf(files map[string]bool) map[string]bool {
+	folders := map[string]bool{}
+	for file := range files {
+		for dir := filepath.Dir(file); !folders[dir]; dir = filepath.Dir(dir) {
+			folders[dir] = true
+		}
+	}
+	return folders
 }

@@ -39,12 +39,15 @@ type tree struct {
 	usage          *usage.Usage
 	readers        *usage.Readers
 	given          []fs.FileInfo   // the files of Options.Given
-	included       []string        // the paths that the user has named in Options.Include
+	included       []string        // the paths of Options.Include and Options.Listed that are among the repository's files
 	exempt         []string        // the included paths that are uploaded whatever a .terraformignore says
 	repository     string          // the top of the repository, if all files that git tracks were added
 	tooLarge       bool            // the repository was to be added, and did not fit
 	workTree       string          // the top of the repository, if there is one
 	tracked        map[string]bool // the files that git tracks
+	trackedDirs    map[string]bool // the folders above those files
+	limit          limit
+	unused         map[string]bool // the files that are left out because nothing reads them
 	untracked      []listed        // files in parent directories that a listing matches, but that git does not track
 }
 
@@ -65,13 +68,15 @@ func gather(dir string, o Options) (*tree, error) {
 		_, onlyTerragrunt := terragrunt.Check(dir, nil)
 		return nil, cmp.Or(err, onlyTerragrunt, errors.New("it has no .tf, .tf.json, .tofu or .tofu.json file"))
 	}
-	t := &tree{root: dir, entries: map[string]entry{}, modules: map[string]bool{}, rules: map[string]ignore.Rules{}}
+	t := &tree{root: dir, entries: map[string]entry{}, modules: map[string]bool{}, rules: map[string]ignore.Rules{}, unused: map[string]bool{}}
 	t.workTree, t.tracked = trackedAround(dir)
+	t.trackedDirs = foldersOf(t.tracked)
+	t.limit = limitOf(dir, o)
 	if t.usage, err = usage.Of(usage.Source{Dir: dir, Variables: o.Variables, Unknown: o.Unknown}); err != nil {
 		return nil, err
 	}
 	t.readers, t.given = t.usage.Readers(), statAll(o.Given)
-	for _, path := range o.Include {
+	for _, path := range slices.Concat(o.Listed, o.Include) {
 		if err := t.include(path); err != nil {
 			return nil, fmt.Errorf("--include: %w", err)
 		}
@@ -80,6 +85,9 @@ func gather(dir string, o Options) (*tree, error) {
 		return nil, err
 	}
 	err = t.addReads()
+	if err == nil {
+		err = t.addReadThroughLinks()
+	}
 	if err == nil && o.Repository && !t.staysAtTop(o.Name) {
 		err = t.addRepository()
 	}
@@ -115,7 +123,9 @@ func (t *tree) include(path string) error {
 	if err != nil {
 		return err
 	}
-	t.included = append(t.included, path)
+	if t.limit.holds(path) { // a path from elsewhere says nothing about the repository's files
+		t.included = append(t.included, path)
+	}
 	if subpath.Contains(path, t.root) { // for the root or one of its parents, the ignore rules still apply
 		return t.add(path)
 	}
@@ -262,13 +272,21 @@ func (t *tree) add(path string) error {
 	case !info.IsDir() && !info.Mode().IsRegular(): // a socket or a pipe has no content
 		return nil
 	}
+	if err := t.checkLimit(path); err != nil {
+		return err
+	}
 	if _, inside := t.entries[filepath.Dir(path)]; !inside && path != t.root && !subpath.Contains(t.root, path) {
 		t.above = append(t.above, path)
 	}
 	if t.entries[path] = (entry{FileInfo: info}); !info.IsDir() {
 		return nil
 	}
-	return t.addBelow(path)
+	before := len(t.entries)
+	err = t.addBelow(path)
+	if len(t.entries) == before && !t.isExempt(path) && t.isUnused(path) {
+		delete(t.entries, path) // not even its name is needed
+	}
+	return err
 }
 
 func (t *tree) addBelow(dir string) error {
@@ -311,8 +329,21 @@ func (t *tree) excludes(path string, isDir bool) (bool, error) {
 	if err != nil {
 		return true, err
 	}
-	exempt := slices.ContainsFunc(t.exempt, func(dir string) bool { return subpath.Contains(dir, path) })
-	return !exempt && (!isDir && t.isUnused(path) || rules.Match(filepath.ToSlash(path), isDir, filepath.ToSlash(wanted))), nil
+	switch {
+	case t.isExempt(path):
+		return false, nil
+	case rules.Match(filepath.ToSlash(path), isDir, filepath.ToSlash(wanted)):
+		return true, nil
+	case !isDir && t.isUnused(path):
+		t.unused[path] = true
+		return true, nil
+	}
+	return false, nil
+}
+
+// isExempt reports whether the user has included a path, or a folder around it that is not around the root too.
+func (t *tree) isExempt(path string) bool {
+	return slices.ContainsFunc(t.exempt, func(dir string) bool { return subpath.Contains(dir, path) })
 }
 
 var toolFolders = []string{".git", ".terraform", ".captf"}

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/files/root"
-	"github.com/captf/captf-runner/internal/files/subpath"
 )
 
 // warnings says where the upload differs from what git tracks.
@@ -42,8 +41,7 @@ func (t *tree) warnings() (all []string) {
 // isExpected reports whether a file may be uploaded without a warning: git tracks it, the user has included it, or it
 // is a lock file.
 func (t *tree) isExpected(path string) bool {
-	included := slices.ContainsFunc(t.exempt, func(dir string) bool { return subpath.Contains(dir, path) })
-	return t.tracked[path] || included || filepath.Base(path) == root.LockFile
+	return t.tracked[path] || t.isExempt(path) || filepath.Base(path) == root.LockFile
 }
 
 // isMissing reports whether a tracked path is not on the disk, or is the empty folder of a submodule.

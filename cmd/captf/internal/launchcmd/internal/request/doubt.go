@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/repo"
 	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/stored/provenance"
@@ -103,15 +103,13 @@ func (in inputs) place() string {
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q", parts)))
 }
 
-// gitSays returns the output of a git command in dir, or "" if it fails.
+// gitSays returns the output of a git command for the repository around dir, or "" if it fails.
 func gitSays(dir string, args ...string) string {
-	cmd := exec.Command("git", append([]string{"-C", dir}, args...)...)
-	cmd.Env = append(os.Environ(), "GIT_NO_LAZY_FETCH=1") // a partial clone would ask its remote for an unknown commit
-	out, err := cmd.Output()
+	out, err := repo.Git(realPath(dir), args...)
 	if err != nil {
 		return ""
 	}
-	return strings.TrimSpace(string(out))
+	return strings.TrimSpace(out)
 }
 
 // ancestorsIn returns the commits before that of a checkout. It reads the parents from the commit itself, because a

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/repo"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/files/root"
 	"github.com/captf/captf-runner/internal/files/subpath"
@@ -63,6 +65,32 @@ func (e Env) inputs(o *Options) (in inputs, err error) {
 		}
 	}
 	return in, nil
+}
+
+// checkPaths refuses a typed path that a commit has redirected to another file of this machine. The stack file checks
+// its own paths.
+func (o *Options) checkPaths() error {
+	for _, f := range o.commandLine().Typed() {
+		if !f.NamesFile() {
+			continue
+		}
+		if err := repo.CheckTyped(f.Value, o.stackDir()); err != nil {
+			return cmdline.Usagef("--%s %s: %w", f.Name, f.Value, err)
+		}
+	}
+	return nil
+}
+
+// stackDir returns the folder of the stack file, or "" if there is none.
+func (o *Options) stackDir() string {
+	file := o.stackFile()
+	if file == "" { // the flag is not set for a stack that the file lacks
+		file, _ = stackfile.Find() // its error has ended the command before
+	}
+	if file == "" || file == cmdline.NoStackFile {
+		return ""
+	}
+	return realPath(filepath.Dir(file))
 }
 
 // unread returns the error for a file or folder that a flag names and that could not be read. It is a usage error,

@@ -69,6 +69,8 @@ type Options struct {
 	passEnv    []string
 	cliConfig  string
 
+	typedInclude []string // those of include that are not from the stack file
+
 	backendConfig []string
 	workspace     string
 
@@ -123,7 +125,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.image, "image", "", "the `image` with the runtime (default: as in the last apply)")
 	f.StringVar(&o.runnerImage, "runner-image", "", "the `image` whose entrypoint is captf-runner (default: the module image)")
 	f.StringVarP(&o.dir, "file", "f", "", "the `directory` of a root module: it goes into Secrets, with its repository if that is small, or else with what it reads")
-	f.StringArrayVar(&o.include, "include", nil, "with -f: the `path` of a file or folder that the Job needs too; repeatable")
+	f.StringArrayVar(&o.include, "include", nil, "with -f: the `path` of a file or folder that the Job needs too, even from outside the repository; repeatable")
 	f.StringVar(&o.folderName, "folder-name", "", "with -f: the `name` of the root's folder in the Job, as path.cwd shows it (default: its own)")
 	f.StringVar(&o.root, "root", "", "the `source` of a root module that runs as it is: a path in the image, or git::URL//DIRECTORY?ref=REF")
 	f.BoolFunc("keep-root", "also keep this Job's own root for captf debug; with --keep-root=false an apply records nothing, and no earlier record is used", func(text string) (err error) {

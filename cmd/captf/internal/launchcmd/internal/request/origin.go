@@ -1,14 +1,13 @@
 package request
 
 import (
-	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/repo"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/result"
@@ -59,11 +58,12 @@ func (e Env) cutNote(note string) string {
 
 // locationOf returns the path of dir in its repository, which is the same in every clone, or else dir itself.
 func locationOf(dir string) string {
-	prefix, err := exec.Command("git", "-C", dir, "rev-parse", "--show-prefix").Output()
-	if err != nil {
+	if gitSays(dir, "rev-parse", "--is-inside-work-tree") != "true" {
 		return filepath.ToSlash(dir)
 	}
-	return path.Clean(strings.TrimSuffix(string(prefix), "\n"))
+	dir = realPath(dir)
+	location, _ := filepath.Rel(repo.Top(dir), dir) // both are absolute
+	return filepath.ToSlash(location)
 }
 
 // checkout says from which git commit the folder of -f was uploaded.
@@ -76,15 +76,15 @@ type checkout struct {
 // is missing or fails, or tracks nothing in dir: the repository may then be an unrelated one.
 func checkoutOf(dir string, uploaded []string) checkout {
 	failed := false
-	git := func(dir string, args ...string) string {
-		out, err := exec.Command("git", append([]string{"-C", dir, "--no-optional-locks", "-c", "core.fsmonitor=false"}, args...)...).Output()
+	git := func(args ...string) string {
+		out, err := repo.Git(dir, args...)
 		failed = failed || err != nil
-		return strings.TrimSuffix(string(out), "\n")
+		return strings.TrimSuffix(out, "\n")
 	}
-	if git(dir, "ls-files") == "" {
+	if isTracked, _ := repo.Tracks(dir, dir); !isTracked {
 		return checkout{}
 	}
-	top := git(dir, "rev-parse", "--show-toplevel")
+	top := repo.Top(dir)
 	paths := func(list string) (all []string) {
 		for name := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == 0 }) {
 			all = append(all, filepath.Join(top, name))
@@ -92,10 +92,10 @@ func checkoutOf(dir string, uploaded []string) checkout {
 		slices.Sort(all)
 		return all
 	}
-	commit := git(top, "rev-parse", "--verify", "HEAD")
-	tracked := paths(git(top, "ls-files", "-z", "--recurse-submodules"))
-	edited := paths(git(top, "diff", "-z", "--name-only", "--no-renames", "--diff-filter=d", "HEAD", "--"))
-	deleted := paths(git(top, "diff", "-z", "--name-only", "--no-renames", "--diff-filter=D", "HEAD", "--"))
+	commit := git("rev-parse", "--verify", "HEAD")
+	tracked := paths(git("ls-files", "-z", "--recurse-submodules"))
+	edited := paths(git("diff", "-z", "--name-only", "--no-renames", "--diff-filter=d", "HEAD", "--"))
+	deleted := paths(git("diff", "-z", "--name-only", "--no-renames", "--diff-filter=D", "HEAD", "--"))
 	if failed {
 		return checkout{}
 	}

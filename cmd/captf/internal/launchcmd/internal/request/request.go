@@ -4,6 +4,7 @@ package request
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"k8s.io/client-go/kubernetes"
@@ -64,6 +65,10 @@ func (o *Options) Request(ctx context.Context, e Env, arg string) (*Request, err
 	if err := cmdline.CheckNotEmpty(o.flags); err != nil {
 		return nil, err
 	}
+	if err := o.checkPaths(); err != nil {
+		return nil, err
+	}
+	o.typedInclude = slices.Clone(o.include[cmdline.Supplied(o.flags.Lookup("include")):]) // the stack file's come first
 	if err := o.checkCLIArgs(e.Terminal); err != nil {
 		return nil, err
 	}

@@ -111,9 +111,10 @@ func (u *upload) pack(in inputs) error {
 	if err != nil {
 		return unread("-f "+o.dir, err)
 	}
+	listed := slices.DeleteFunc(slices.Clone(o.include), func(path string) bool { return slices.Contains(o.typedInclude, path) })
 	packing := folder.Options{
-		Repository: true, Include: o.include, Unknown: passenv.Variables(in.PassEnv), Name: cmp.Or(o.folderName, filepath.Base(dir)),
-		ForApply: o.plansOrApplies(),
+		Repository: true, Listed: listed, Include: o.typedInclude, StackDir: o.stackDir(),
+		Unknown: passenv.Variables(in.PassEnv), Name: cmp.Or(o.folderName, filepath.Base(dir)), ForApply: o.plansOrApplies(),
 	}
 	for _, arg := range o.backendConfig {
 		if !strings.Contains(arg, "=") {

@@ -1,0 +1,65 @@
+package folder
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/captf/captf-runner/cmd/captf/internal/repo"
+	"github.com/captf/captf-runner/internal/files/subpath"
+	"github.com/captf/captf-runner/internal/text/shell"
+)
+
+// limit says which files of this machine may be uploaded. The root module may be a stranger's pull request, and its
+// plan would show whatever it reads.
+type limit struct {
+	top   string   // the folder that stands for the repository, or "" if there is none
+	typed []string // what a person has named: the paths of Options.Include, and a root that lies outside top
+}
+
+func limitOf(root string, o Options) limit {
+	l := limit{top: repo.Limit(root, o.StackDir)}
+	if !subpath.Contains(l.top, root) {
+		l.typed = append(l.typed, root)
+	}
+	for _, path := range o.Include {
+		path, err := filepath.Abs(path)
+		if err == nil {
+			path, err = filepath.EvalSymlinks(path)
+		}
+		if err == nil { // including the path reports an error
+			l.typed = append(l.typed, path)
+		}
+	}
+	return l
+}
+
+// holds reports whether a path without links is among the repository's files. Without a repository, every path is.
+func (l limit) holds(path string) bool { return l.top == "" || repo.Holds(l.top, path) }
+
+func (l limit) allows(path string) bool {
+	return l.holds(path) || slices.ContainsFunc(l.typed, func(named string) bool { return repo.Holds(named, path) })
+}
+
+// checkLimit refuses a path that leads to a file or a folder which may not be uploaded.
+func (t *tree) checkLimit(path string) error {
+	if t.limit.top == "" {
+		return nil
+	}
+	target, err := filepath.EvalSymlinks(path)
+	if err != nil || t.limit.allows(target) {
+		return err
+	}
+	place := "outside of " + t.limit.top
+	if subpath.Contains(t.limit.top, target) {
+		place = "a part of .git"
+	}
+	refusal := fmt.Sprintf("%s, which is %s: if the Job may have it, give --include %s on the command line", within(t.root, target), place, shell.Quote(target))
+	for _, link := range slices.Sorted(maps.Keys(t.entries)) {
+		if t.entries[link].target == target {
+			return fmt.Errorf("the link %s leads to %s; otherwise name the link in a %s", within(t.root, link), refusal, ignoreFile)
+		}
+	}
+	return fmt.Errorf("the root refers to %s", refusal)
+}

@@ -1,0 +1,76 @@
+// Package repo knows the git repository around a folder of this machine.
+//
+// The repository's files may be a stranger's pull request, and this machine has the login for the cluster. So this
+// package is the only one in captf that starts git, and it says which files a checkout may have uploaded.
+package repo
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Top returns the nearest folder at or above dir that has a .git, or "". dir is absolute, and has no symbolic links.
+//
+// No commit can have a file of that name. But it can have HEAD, objects and a config that names programs, and git would
+// take their folder for a repository if it searched by itself.
+func Top(dir string) string {
+	for ; ; dir = filepath.Dir(dir) {
+		if _, err := os.Lstat(filepath.Join(dir, ".git")); err == nil {
+			return dir
+		}
+		if dir == filepath.Dir(dir) {
+			return ""
+		}
+	}
+}
+
+// redirecting has the variables that would make git use another repository than the one that [Top] has found.
+var redirecting = []string{"GIT_DIR", "GIT_COMMON_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE"}
+
+// Git returns the output of a git command, which it runs in the [Top] of dir. Paths in the arguments are no patterns.
+func Git(dir string, args ...string) (string, error) {
+	top := Top(dir)
+	if top == "" {
+		return "", errors.New("not in a git repository")
+	}
+	// Not --git-dir, with which git would skip its check of the repository's owner.
+	safe := []string{"-C", top, "--no-optional-locks", "--literal-pathspecs", "-c", "safe.bareRepository=explicit", "-c", "core.fsmonitor=false"}
+	cmd := exec.Command("git", append(safe, args...)...)
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return slices.Contains(redirecting, name)
+	})
+	cmd.Env = append(cmd.Env,
+		"GIT_CEILING_DIRECTORIES="+filepath.Dir(top), // if the .git is broken, git must not search above it
+		"GIT_NO_LAZY_FETCH=1",                        // a partial clone would ask its remote for an unknown commit
+	)
+	out, err := cmd.Output()
+	return string(out), err
+}
+
+// Tracks reports whether git tracks an absolute path, or anything below it, in the repository around dir.
+func Tracks(dir, path string) (bool, error) {
+	relative, _ := filepath.Rel(Top(dir), path) // without a repository, Git fails
+	names, err := Git(dir, "ls-files", "--", relative)
+	return names != "", err
+}
+
+// superproject returns the top of the repository that has the one at top as a submodule, or "". It does not ask
+// rev-parse, which would start git in the folder above top.
+func superproject(top string) string {
+	outer := Top(filepath.Dir(top))
+	if outer == "" || outer == top {
+		return ""
+	}
+	relative, _ := filepath.Rel(outer, top) // both are absolute
+	listed, _ := Git(outer, "ls-files", "--stage", "-z", "--", relative)
+	const submoduleMode = "160000 "
+	if strings.HasPrefix(listed, submoduleMode) && strings.HasSuffix(listed, "\t"+filepath.ToSlash(relative)+"\x00") {
+		return outer
+	}
+	return ""
+}
