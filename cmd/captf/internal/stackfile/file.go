@@ -13,11 +13,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
 	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
-	"github.com/captf/captf-runner/internal/files/subpath"
+	"github.com/captf/captf-runner/cmd/captf/internal/repo"
 	"github.com/captf/captf-runner/internal/files/textfile"
 )
 
@@ -88,16 +87,7 @@ func looksLikeStackFile(path string) bool {
 }
 
 // topOf returns the top of the repository around dir, or dir if there is none.
-func topOf(dir string) string {
-	for top := dir; ; top = filepath.Dir(top) {
-		if _, err := os.Lstat(filepath.Join(top, ".git")); err == nil {
-			return top
-		}
-		if top == filepath.Dir(top) {
-			return dir
-		}
-	}
-}
+func topOf(dir string) string { return cmp.Or(repo.Top(dir), dir) }
 
 // physical returns the absolute path without symbolic links.
 func physical(path string) (string, error) {
@@ -201,10 +191,7 @@ func (f *File) resolve(e entry, path string) (string, error) {
 }
 
 // mayName reports whether an absolute path is among the repository's files. Those of git itself may hold a login.
-func (f *File) mayName(path string) bool {
-	isGits := func(name string) bool { return strings.EqualFold(name, ".git") }
-	return subpath.Contains(f.top, path) && !slices.ContainsFunc(strings.Split(path[len(f.top):], string(filepath.Separator)), isGits)
-}
+func (f *File) mayName(path string) bool { return repo.Holds(f.top, path) }
 
 func (f *File) errorAt(line int, format string, args ...any) error {
 	return fmt.Errorf("%s:%d: %s", f.Path, line, fmt.Sprintf(format, args...))
