@@ -67,7 +67,7 @@ func (b *Backend) CheckUnshared(ctx context.Context, kind string, wanted Tie) er
 	}
 	for _, secret := range states.Items {
 		suffix, theirs := secret.Labels[naming.LabelStateSuffix], tieOf(secret.Annotations)
-		if secret.Name == naming.StateSecret(b.suffix, 0) || !theirs.mayBeAt(wanted) {
+		if b.isOwnPointer(secret.ObjectMeta) || !theirs.mayBeAt(wanted) {
 			continue
 		}
 		otherServer := ""
@@ -79,4 +79,11 @@ func (b *Backend) CheckUnshared(ctx context.Context, kind string, wanted Tie) er
 			kind, cmp.Or(secret.Labels[naming.LabelOwnerName], "with the suffix "+suffix), b.commandFor("forget", suffix), otherServer)
 	}
 	return nil
+}
+
+// isOwnPointer reports whether a Secret is this stack's. After a restore into a namespace with another name, the stack
+// has a new suffix, and only the labels show whose the old pointer is.
+func (b *Backend) isOwnPointer(secret metav1.ObjectMeta) bool {
+	hasOwnLabel := func(key string) bool { return b.labels[key] != "" && secret.Labels[key] == b.labels[key] }
+	return secret.Name == naming.StateSecret(b.suffix, 0) || hasOwnLabel(naming.LabelOwnerKind) && hasOwnLabel(naming.LabelOwnerName)
 }
