@@ -267,8 +267,9 @@ func TestRunInTheWrongPlaceIsNotRepeated(t *testing.T) {
 			Run:  &history.Run{UID: "run", Op: op, Outcome: "Failed", Reason: string(result.ReasonWrongPlace)},
 			Jobs: map[string]Job{"run": {Command: &relaunch.Command{Op: op}}},
 		}
-		if got := f.Step(Words{Captf: "captf", Stack: "prod"}).Line(); got != want {
-			t.Errorf("%s: %s", op, got)
+		f.Run.Message = "approve a plan (with --approve or --expect-plan; in a Workspace, with review: All)"
+		if step := f.Step(Words{Captf: "captf", Stack: "prod"}); step.Line() != want || !strings.HasSuffix(step.Story[0], "approve a plan.") {
+			t.Errorf("%s: %+v", op, step)
 		}
 	}
 }
