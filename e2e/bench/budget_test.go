@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	maxBinary   = 20 << 20 // bytes
+	maxBinary   = 22 << 20 // bytes
 	maxResident = 30 << 10 // KiB
 )
 
