@@ -29,7 +29,7 @@ func (r *Root) commands() []usage.Command {
 // MayAskGit reports whether a program of the modules may ask git. Any external data source may, since its program need
 // not be a script. Call it after [Root.InspectModules].
 func (r *Root) MayAskGit() bool {
-	return slices.ContainsFunc(r.commands(), func(c usage.Command) bool { return c.IsData || wordGit().MatchString(textOf(c, r.dir.Root)) })
+	return slices.ContainsFunc(r.commands(), func(c usage.Command) bool { return c.IsData || searchGit(c, r.dir.Root).mentionsGit })
 }
 
 // GitWatch finds the questions to git that get no answer in a run, and would get one in the user's own folder.
@@ -67,7 +67,10 @@ func (r *Root) WatchGit(original string, isUpload bool) *GitWatch {
 			continue
 		}
 		found, top := repositoryAround(c.Dir)
-		if os.SameFile(found, meant) && !subpath.Contains(r.dir.Path, top) && asksByFolder(textOf(c, r.dir.Root)) {
+		has := func(isWanted func(gitCall) bool) bool {
+			return slices.ContainsFunc(searchGit(c, r.dir.Root).calls, isWanted)
+		}
+		if os.SameFile(found, meant) && !subpath.Contains(r.dir.Path, top) && has(gitCall.isQuestionByFolder) {
 			w.Suspects, w.isDisplaced, w.IsBlind = append(w.Suspects, c), true, true
 		}
 		isForeign := os.SameFile(found, aroundRun) && !os.SameFile(found, meant) // git would answer, but about that one
@@ -78,7 +81,7 @@ func (r *Root) WatchGit(original string, isUpload bool) *GitWatch {
 		if c.IsData {
 			w.sources = append(w.sources, c)
 		}
-		if asksGit(textOf(c, r.dir.Root)) {
+		if has(gitCall.isQuestion) {
 			w.Suspects = append(w.Suspects, c)
 		}
 	}
@@ -110,15 +113,16 @@ func (w *GitWatch) Trace() (env []string, check func() error) {
 		trace, _ := os.ReadFile(file) // there is none if git has not run
 		_ = os.Remove(file)           // its arguments may be secret
 		for _, command := range unanswered(trace, w.root.dir.Path) {
-			var texts string
+			var all gitCalls
 			where := "a program of the plan"
 			for _, c := range slices.Backward(w.sources) {
-				text := textOf(c, w.root.dir.Root)
-				if texts += text; useOf(command).MatchString(text) && !mayFail(text, command) {
+				calls := searchGit(c, w.root.dir.Root).calls.of(command)
+				all = append(all, calls...)
+				if len(calls) > 0 && !calls.mayFail() {
 					where = c.Where
 				}
 			}
-			if !mayFail(texts, command) {
+			if !all.mayFail() {
 				return noAnswer(where, command)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -36,6 +37,23 @@ func TestTextAsksGit(t *testing.T) {
 		"one in a comment":        {runs, "tag=$(git describe) # || true", true},
 		"a later fallback":        {runs, "echo $(git log -1) $(date || true)", true},
 		"an argument of ssh":      {runs, `ssh host "deploy $(git rev-parse HEAD)"`, true},
+		"a subshell has left":     {runs, "(cd /tmp && ls)\nV=$(git rev-parse HEAD)", true},
+		"it has come back":        {runs, "cd /tmp; cd -; V=$(git rev-parse HEAD)", true},
+		"it may have left":        {runs, "if [ -d /srv ]; then cd /srv; fi; V=$(git rev-parse HEAD)", true},
+		"a clone beside it":       {runs, "git clone $URL vendor; V=$(git rev-parse HEAD)", true},
+		"a variable before git":   {runs, "V=$(TZ=UTC git log -1)", true},
+		"env before git":          {runs, "V=$(env TZ=UTC /usr/bin/git log -1)", true},
+		"exit after a pipeline":   {runs, "V=$(git rev-parse HEAD | cut -c1-7 || exit 1)", true},
+		"exit in a substitution":  {runs, "V=$(git rev-parse HEAD || { echo no >&2; exit 1; })", true},
+		"a pipeline hides it":     {runs, "V=$(git rev-parse HEAD | cut -c1-7) || V=dev", true},
+		"export hides it":         {runs, "export V=$(git rev-parse HEAD) || V=dev", true},
+		"a later one hides it":    {runs, "V=$(git rev-parse HEAD)-$(date) || V=dev", true},
+		"the other branch":        {runs, "if git rev-parse HEAD; then V=dev; else V=$(git describe); fi", true},
+		"an unrelated condition":  {runs, "if [ -n \"$A\" ]; then V=$(git describe); else V=dev; fi", true},
+		"in a loop in a function": {runs, "f() { for a in b; do case $a in b) V=$(git describe) ;; esac; done; }", true},
+		"for another shell":       {runs, `sh -c 'V=$(git describe)'`, true},
+		"in a here-document":      {runs, "bash <<'END'\nV=$(git describe)\nEND", true},
+		"it does not parse":       {runs, "V=$(git describe || true)\nfi", true},
 
 		"a default":               {provisioner("echo $${TAG:-$(git rev-parse HEAD)}"), "", false},
 		"an alternative":          {provisioner("echo $(git describe || true)"), "", false},
@@ -47,6 +65,20 @@ func TestTextAsksGit(t *testing.T) {
 		"another machine":         {runs, "ssh host 'echo $(git log)'", false},
 		"a remote":                {provisioner("echo $(git ls-remote origin)"), "", false},
 		"a failure that shows":    {provisioner("git rev-parse HEAD"), "", false},
+		"a guard":                 {runs, "if git rev-parse HEAD >/dev/null 2>&1; then V=$(git rev-parse HEAD); else V=dev; fi", false},
+		"a negated guard":         {runs, "if ! git rev-parse --git-dir; then V=dev; else V=$(git describe); fi", false},
+		"a guard with &&":         {runs, "command -v git && git rev-parse HEAD && V=$(git describe)", false},
+		"it is the condition":     {runs, "if V=$(git describe); then echo $V; fi", false},
+		"words in an echo":        {runs, `echo 'try $(git rev-parse HEAD)' "or \$(git describe)"`, false},
+		"pipefail":                {runs, "set -euo pipefail; V=$(git rev-parse HEAD | cut -c1-7 || echo dev)", false},
+		"no answer is needed":     {runs, "V=$(git tag | tail -n 1 || true)", false},
+		"the script ends":         {runs, "V=$(git describe) || exit 1", false},
+		"it has left":             {runs, "cd /srv && cd app\nV=$(git describe)", false},
+		"a script started there":  {provisioner("cd /srv/app && ${path.module}/bin/tag"), "V=$(git describe)", false},
+		"inside its clone":        {runs, "git clone $URL vendor; V=$(git -C vendor describe); cd vendor; W=$(git log)", false},
+		"another .git":            {runs, "V=$(GIT_DIR=/srv/app.git git describe)", false},
+		"lines end as on Windows": {runs, "if true; then\r\nV=$(git describe || true)\r\nfi\r\n", false},
+		"a data source's shell":   {`data "external" "a" { program = ["bash", "-ec", "if true; then V=$(git describe) || V=dev; fi"] }`, "", false},
 		"a script that is unused": {provisioner("true"), "echo $(git rev-parse HEAD)", false},
 	} {
 		dir := filetest.Tree(t, map[string]string{"main.tf": row.config, "bin/tag": "#!/bin/sh\n" + row.script, "bin/lib.sh": "echo $(git log)"})
@@ -54,8 +86,8 @@ func TestTextAsksGit(t *testing.T) {
 		if err != nil || len(found.Commands) != 1 {
 			t.Fatalf("%s: %+v, %v", name, found, err)
 		}
-		if text := textOf(found.Commands[0], dir); asksGit(text) != row.asks {
-			t.Errorf("%s: want %t for\n%s", name, row.asks, text)
+		if calls := searchGit(found.Commands[0], dir).calls; slices.ContainsFunc(calls, gitCall.isQuestion) != row.asks {
+			t.Errorf("%s: want %t for %+v", name, row.asks, calls)
 		}
 	}
 }
@@ -68,6 +100,10 @@ func TestDataSourceThatIsTurnedOffRunsNoCommand(t *testing.T) {
 			t.Errorf("count = %s: %+v, %v", count, found, err)
 		}
 	}
+}
+
+func callsIn(text string) gitCalls {
+	return searchGit(usage.Command{Text: text, Dir: "/missing", Module: "/missing"}, "/missing").calls
 }
 
 func TestWhichQuestionsDependOnTheFolder(t *testing.T) {
@@ -85,7 +121,7 @@ func TestWhichQuestionsDependOnTheFolder(t *testing.T) {
 		`$(git log -1 -- app || true)`:                            false,
 		`$(git -C "$(git rev-parse --show-toplevel)" log -- app)`: false,
 	} {
-		if asksByFolder(text) != want {
+		if slices.ContainsFunc(callsIn(text), gitCall.isQuestionByFolder) != want {
 			t.Errorf("%s: want %t", text, want)
 		}
 	}
@@ -93,7 +129,7 @@ func TestWhichQuestionsDependOnTheFolder(t *testing.T) {
 
 func TestQuestionIsFoundInAnyScript(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	pieces := []string{"$(", ")", "`", "||", ";", "${A:-", "}", "git ", "log", `"`, " ", "\n"}
+	pieces := []string{"$(", ")", "`", "||", ";", "${A", "}", "(", "if ", "fi", "cd ", "<<E", "git ", "log", `"`, " ", "\n"}
 	noise := func() (text string) {
 		for range random.IntN(10) {
 			text += pieces[random.IntN(len(pieces))]
@@ -101,7 +137,8 @@ func TestQuestionIsFoundInAnyScript(t *testing.T) {
 		return text
 	}
 	for range 2000 {
-		if text := noise() + "\nx=$(git describe)\n" + noise(); !asksGit(text) || mayFail(text, "describe") {
+		text := noise() + "\nx=$(git describe)\n" + noise()
+		if calls := callsIn(text); !slices.ContainsFunc(calls, gitCall.isQuestion) || calls.of("describe").mayFail() {
 			t.Fatalf("no question in %q", text)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -16,54 +15,117 @@ import (
 
 // This file searches the text of a program for questions to git, where a run cannot watch the program in time.
 
-// gitOptions matches the word git and what may stand between it and its command.
-const gitOptions = `\bgit((?:\s+(?:-[Cc]\s+(?:"(?:\$\([^)]*\)|[^"])*"|\$\([^)]*\)\S*|\S+)|--[\w-]+(?:=\S+)?))*)\s+`
+// gitCall is one place in a program's text that starts git.
+type gitCall struct {
+	args []string // after the word git; an unknown part is written as $_
+	// isSubstituted is true if a shell takes the output as a value, and so takes a failure as an empty answer.
+	isSubstituted bool
+	// isForeseen is true if the program has another way on for a failure, or gets there only inside a repository.
+	isForeseen bool
+	// isElsewhere is true if the call is about another repository than the one around the root: one that the program
+	// has made, or one at an absolute path.
+	isElsewhere bool
+	// followsTop is true if the program has looked for the top of the repository before, and may have gone there.
+	followsTop bool
+}
+
+// gitCalls has the calls of one or more programs.
+type gitCalls []gitCall
+
+// questionCommands are the commands of git whose output says something about a repository.
+var questionCommands = strings.Fields("rev-parse rev-list describe log show branch tag symbolic-ref for-each-ref name-rev status diff ls-files ls-tree remote config")
+
+// command returns the command of git, such as describe, or "" if the call needs no repository around the root.
+func (c gitCall) command() string { return questionIn(c.args, "") }
+
+// isQuestion reports whether a shell would take an empty answer from git about the repository around its folder.
+func (c gitCall) isQuestion() bool {
+	return c.isSubstituted && !c.isForeseen && !c.isElsewhere && slices.Contains(questionCommands, c.command())
+}
+
+// byFolder matches a question from its command on, if the answer depends on the folder in which it is asked.
+var byFolder = lazyregexp.New(`^ls-(files|tree)\b| -- [\w.]|[ :]\.\.?(/| |$)|--show-prefix`)
+
+// isQuestionByFolder is [gitCall.isQuestion] for a call that names a relative path, or lists the current folder.
+func (c gitCall) isQuestionByFolder() bool {
+	return c.isQuestion() && !c.followsTop && byFolder().MatchString(strings.Join(c.args[slices.Index(c.args, c.command()):], " "))
+}
+
+// of returns the calls of one command of git.
+func (all gitCalls) of(command string) gitCalls {
+	return slices.DeleteFunc(slices.Clone(all), func(c gitCall) bool { return c.command() != command })
+}
+
+// mayFail reports whether there are calls, and the failure of each is foreseen.
+func (all gitCalls) mayFail() bool {
+	return len(all) > 0 && !slices.ContainsFunc(all, func(c gitCall) bool { return !c.isForeseen })
+}
+
+// gitSearch reads a command's line, the scripts that it names, and those that they name.
+type gitSearch struct {
+	dirs []string // in which the name of a script is looked up, besides the folder of the script that has the name
+	seen map[scriptVisit]bool
+
+	calls       gitCalls
+	mentionsGit bool // the word is anywhere in those texts
+	hasCloned   bool // git has made a repository in some folder
+	knowsTop    bool
+}
+
+// scriptVisit is a script together with the way in which it is started.
+type scriptVisit struct {
+	path string
+	from shellState
+}
 
 var (
-	// gitQuestion matches a shell's substitution of a git command that needs a repository. The shell takes a failure of
-	// that command as an empty answer. The groups are a default such as ${TAG:- around it, and git's own options.
-	gitQuestion = lazyregexp.New(`(\$\{\w+:?[-=]"?)?(?:\$\(|` + "`" + `)\s*(?:cd\s[^\n;&|]*(?:&&|;)\s*)?` + gitOptions +
-		`(?:rev-parse|rev-list|describe|log|show|branch|tag|symbolic-ref|for-each-ref|name-rev|status|diff|ls-files|ls-tree|remote|config\s[^\n)]*\bremote)\b`)
-	// otherRepository matches the text up to a question's command, if that is about another repository than the one
-	// around the root: one that the program has made, one at an absolute path, or one on another machine.
-	otherRepository = lazyregexp.New(gitOptions + `(clone|init)\b|(\bcd|\s-C)\s+["']?[/~]|GIT_DIR=|--git-dir|\bssh\s.*(<<|'[^'\n]*$|\\\$\([^\n]*$)`)
-	// byFolder matches a question from its command on, if the answer depends on the folder in which it is asked.
-	byFolder     = lazyregexp.New(`^ls-(files|tree)\b|^[^\n)|;&` + "`" + `]*(\s--\s+["']?[\w.]|[\s:]["']?\.\.?(/|["'\s)]|$)|--show-prefix)`)
-	commentLine  = lazyregexp.New(`(?m)^\s*#.*`)
-	inAssignment = lazyregexp.New(`(^|[;&{]|\b(then|else|do)\s)\s*\w+=\S*\$\([^;&]*(&&[^;&]*)?$`)
-	wordGit      = lazyregexp.New(`\bgit\b`)
-	pathWord     = lazyregexp.New(`[\w./-]+`)
-	scriptName   = lazyregexp.New(`\.(sh|bash|py|rb|pl|[cm]?js|ts)$|(^|/)Makefile$`)
+	wordGit     = lazyregexp.New(`\bgit\b`)
+	pathWord    = lazyregexp.New(`[\w./-]+`)
+	scriptName  = lazyregexp.New(`\.(sh|bash|py|rb|pl|[cm]?js|ts)$|(^|/)Makefile$`)
+	shellName   = lazyregexp.New(`\.(ba)?sh$`)
+	shellHeader = lazyregexp.New(`^#!.*\b(a|ba|da|k|z)?sh\b`)
+	// shellProgram matches the start of a data source's program whose next argument is a script. The text has no quotes
+	// around that argument.
+	shellProgram = lazyregexp.New(`^\S*sh( -\w+| pipefail)* -\w*c `)
 )
 
-// textOf returns a command's line, followed by the scripts that it names, and by those that they name.
-func textOf(c usage.Command, rootDir string) string {
-	type script struct{ text, dir string }
-	scripts, seen := []script{{c.Text, c.Module}}, map[string]bool{}
+func searchGit(c usage.Command, rootDir string) *gitSearch {
+	s := &gitSearch{dirs: []string{c.Dir, rootDir, "/"}, seen: map[scriptVisit]bool{}}
 	if program, err := exec.LookPath(pathWord().FindString(c.Text)); err == nil {
-		scripts = append(scripts, script{scriptAt(program), filepath.Dir(program)})
+		s.readFile(program, shellState{})
 	}
-	var all strings.Builder
-	for i := 0; i < len(scripts); i++ {
-		text := commentLine().ReplaceAllString(strings.ReplaceAll(scripts[i].text, "\r\n", "\n"), "")
-		all.WriteString(strings.ReplaceAll(text, "\\\n", " ") + "\n")
-		for _, word := range pathWord().FindAllString(text, -1) {
-			if word == "make" {
-				word = "Makefile"
-			}
-			for _, dir := range []string{c.Dir, rootDir, scripts[i].dir, "/"} {
-				path := filepath.Join(dir, word)
-				if seen[path] {
-					continue
-				}
-				seen[path] = true
-				if text := scriptAt(path); text != "" {
-					scripts = append(scripts, script{text, filepath.Dir(path)})
-				}
-			}
+	text := c.Text
+	if c.IsData {
+		text = shellProgram().ReplaceAllString(text, "")
+	}
+	s.readShell(text, shellState{dir: c.Module})
+	return s
+}
+
+// readNamed reads each script that some text names.
+func (s *gitSearch) readNamed(text string, from shellState) {
+	for _, word := range pathWord().FindAllString(text, -1) {
+		if word == "make" {
+			word = "Makefile"
+		}
+		for _, dir := range append(slices.Clip(s.dirs), from.dir) {
+			s.readFile(filepath.Join(dir, word), from)
 		}
 	}
-	return all.String()
+}
+
+func (s *gitSearch) readFile(path string, from shellState) {
+	from.dir = filepath.Dir(path)
+	if s.seen[scriptVisit{path, from}] {
+		return
+	}
+	s.seen[scriptVisit{path, from}] = true
+	text := scriptAt(path)
+	if shellName().MatchString(path) || shellHeader().MatchString(text) {
+		s.readShell(text, from)
+	} else {
+		s.readUnparsed(text, from.dir)
+	}
 }
 
 // scriptAt returns the text of a script, and "" for anything else.
@@ -79,55 +141,21 @@ func scriptAt(path string) string {
 	return string(text)
 }
 
-// asksGit reports whether a shell would take an empty answer from git about the repository around its folder.
-func asksGit(text string) bool { return len(questions(text)) > 0 }
+var (
+	// unparsedCall matches the word git in any language. The groups are the start of a shell's substitution before it,
+	// and its arguments.
+	unparsedCall = lazyregexp.New(`((?:\$\(|\x60)[^\n()\x60]*?)?\bgit\b([^\n|;&$\x60]*)`)
+	unparsedWord = lazyregexp.New(`[^\s"',()\[\]]+`)
+	commentLine  = lazyregexp.New(`(?m)^\s*#.*`)
+)
 
-// asksByFolder is [asksGit] for the questions that name a relative path, or list the current folder. A program that
-// has looked for the top of the repository may have gone there.
-func asksByFolder(text string) bool {
-	return slices.ContainsFunc(questions(text), func(at int) bool {
-		return byFolder().MatchString(strings.TrimLeft(text[at:], " \t")) && !strings.Contains(text[:at], "--show-toplevel")
-	})
-}
-
-// questions returns the index at which the command of each question begins.
-func questions(text string) (all []int) {
-	for _, at := range gitQuestion().FindAllStringSubmatchIndex(text, -1) {
-		isDefault := at[2] >= 0 // whether the variable is set shows only when the program runs
-		if !isDefault && !hasFallback(text, at[1]) && !otherRepository().MatchString(text[:at[5]]) {
-			all = append(all, at[5])
-		}
+// readUnparsed is for another language, and for a shell's script that does not parse. Nothing is known about the
+// surroundings of a call there, so none is foreseen or elsewhere.
+func (s *gitSearch) readUnparsed(text, dir string) {
+	text = commentLine().ReplaceAllString(text, "")
+	s.mentionsGit = s.mentionsGit || wordGit().MatchString(text)
+	for _, match := range unparsedCall().FindAllStringSubmatch(text, -1) {
+		s.calls = append(s.calls, gitCall{args: unparsedWord().FindAllString(match[2], -1), isSubstituted: match[1] != ""})
 	}
-	return all
-}
-
-// mayFail reports whether a text has this command of git, in any language, and a fallback for each use of it.
-func mayFail(text, command string) bool {
-	uses := useOf(command).FindAllStringIndex(text, -1)
-	return len(uses) > 0 && !slices.ContainsFunc(uses, func(at []int) bool { return !hasFallback(text, at[1]) })
-}
-
-func useOf(command string) *regexp.Regexp {
-	return regexp.MustCompile(`\bgit\b[^\n|;&]*?[\s"']` + regexp.QuoteMeta(command) + `\b`)
-}
-
-// hasFallback reports whether a shell's command, which goes on at this index of a text, has a || that catches its
-// failure. One in a later substitution or in a comment does not. Only a plain assignment passes on the failure of a
-// substitution to a || outside it.
-func hasFallback(text string, at int) bool {
-	depth, rest := 0, text[at:]
-	line := text[strings.LastIndexByte(text[:at], '\n')+1 : at]
-	for i := 0; i < len(rest) && rest[i] != '\n' && (rest[i] != ';' || depth > 0); i++ {
-		switch {
-		case rest[i] == '(':
-			depth++
-		case strings.HasPrefix(rest[i:], " #"), rest[i] == ')' && depth == 0 && !inAssignment().MatchString(line):
-			return false
-		case rest[i] == ')':
-			depth = max(0, depth-1)
-		case depth == 0 && strings.HasPrefix(rest[i:], "||"):
-			return true
-		}
-	}
-	return false
+	s.readNamed(text, shellState{dir: dir})
 }
