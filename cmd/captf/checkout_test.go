@@ -79,6 +79,8 @@ func TestWorktreesAndSubmodulesHaveTheirCommit(t *testing.T) {
 	commit := c.sh("git -C clone rev-parse HEAD")
 	c.plan("tree", "-f", "infra").want(t, 0, commit, `"value":"infra"`)
 	c.plan("super", "-f", "sub/infra").want(t, 0, commit, `also gets ["../../shared.txt"]`)
+	c.sh("echo 'stacks: {prod: {file: infra, include: ../shared.txt}}' >super/sub/captf.yaml")
+	c.plan("super/sub").want(t, 0, commit)
 }
 
 func TestOnlyATypedIncludeReachesOutside(t *testing.T) {
@@ -104,6 +106,9 @@ func TestCommittedLinkRedirectsNoTypedPath(t *testing.T) {
 	c.plan("clone", "-f", "infra", "--cli-config", "login").want(t, 2, "leads out")
 	c.plan("clone", "-f", "infra", "--var-file", "folder/../notes.txt").want(t, 2, "leads out")
 	c.plan("clone", "-f", "folder").want(t, 2, "leads out")
+
+	c.plan("clone", "-f", "infra", "--dry-run=false", "--plan-json", "folder/main.tf").want(t, 2, "leads out")
+	c.sh("test -e other/main.tf")
 
 	c.sh("ln -s ../notes.txt clone/own; ln -s clone alias")
 	c.plan("alias", "-f", "infra", "--var-file", "in", "--var-file", "own", "--var-file", "../notes.txt").want(t, 0)

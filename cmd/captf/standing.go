@@ -83,7 +83,7 @@ func (cl *cluster) addRefusal(ctx context.Context, s *inventory.Stack, st *stand
 		return
 	}
 	facts, unread := cl.factsOf(ctx, s, history.Incident{Run: st.Cause}, judged)
-	if facts.Jobs[st.Cause.UID].Command == nil {
+	if command := facts.Jobs[st.Cause.UID].Command; command == nil || command.GuardsDeletes() {
 		return
 	}
 	st.stopped, st.unread = facts, unread

@@ -61,12 +61,18 @@ func TestStackFileTakesASecretAway(t *testing.T) {
 	}
 }
 
+const ownBackend = "terraform {\n  backend \"http\" {}\n}"
+
+// newState returns the address of a state on a new server.
+func newState(t *testing.T) string {
+	server := httptest.NewServer(statesrv.NewHandler(statesrv.NewStates(memory.New(), statesrv.Rules{}), statesrv.HandlerOptions{}))
+	t.Cleanup(server.Close)
+	return server.URL + "/states/prod"
+}
+
 func TestStackWithoutARecordTakesTheFilesRoot(t *testing.T) {
 	s := newSite(t, tools.EitherRuntime(t)[0], "")
-	server := httptest.NewServer(statesrv.NewHandler(statesrv.NewStates(memory.New(), statesrv.Rules{}), statesrv.HandlerOptions{}))
-	defer server.Close()
-	state := server.URL + "/states/prod"
-	module := servers + "terraform {\n  backend \"http\" {}\n}"
+	state, module := newState(t), servers+ownBackend
 	p, list := s.withStacks(module)
 	s.write("main.tf", module)
 	p.wantSaid(fmt.Sprintf("export CHECKPOINT_DISABLE=1; cd %s && %s init -backend-config=address=%s && %[2]s apply -auto-approve -var size=1", s.dir, s.runtime, state), 0)
@@ -81,10 +87,27 @@ func TestStackWithoutARecordTakesTheFilesRoot(t *testing.T) {
 
 	t.Log("the state may be that of a stack in another namespace")
 	p.wantSaid("captf launch apply prod --auto-approve --var size=0", 4, "has not applied yet", "terraform_data.server[0]")
-	refusal := p.wantSaid("captf launch destroy prod --auto-approve", 4, "has not applied yet")
-	p.wantsPlan(refusal, "captf launch plan prod -n "+s.object.Namespace+" --destroy", "2 destroyed")
+	plan := "captf launch plan prod -n " + s.object.Namespace
+	p.wantSaid("captf launch destroy prod --auto-approve", 4, "no apply is recorded, and the backend may hold", plan+" --destroy")
+	refusal := p.wantSaid("captf launch destroy prod --auto-approve -f infra", 4, "has not applied yet")
+	p.wantsPlan(refusal, plan+" -f infra --destroy", "2 destroyed")
 	if left := p.wantSaid("captf state explain "+state, 0); strings.Contains(left, "terraform_data") {
 		t.Errorf("the state has\n%s", left)
+	}
+}
+
+func TestTypedBackendSettingAddsToTheFilesInEachOperation(t *testing.T) {
+	s := newSite(t, tools.EitherRuntime(t)[0], "")
+	p, list := s.withStacks(servers + ownBackend)
+	list("prod: {backend-config: 'address=" + newState(t) + "'}")
+	const typed = " --backend-config retry_max=1"
+	p.wantSaid("captf launch apply prod --auto-approve --var size=1"+typed, 0)
+	p.wantSaid("captf launch drift prod --fail-on-drift"+typed, 0)
+
+	t.Log("no approval gets past --guard-deletes, so no plan is advised")
+	p.wantSaid("captf launch apply prod --auto-approve --guard-deletes --var size=0"+typed, 4)
+	if status := p.wantSaid("captf status prod", 0); strings.Contains(status, "launch plan") {
+		t.Errorf("the status is\n%s", status)
 	}
 }
 
@@ -109,6 +132,8 @@ func TestRenamedKeyNeedsAnApproval(t *testing.T) {
 	list("prod, live")
 	p.wantSaid("captf launch apply prod --auto-approve", 0)
 	p.wantSaid("captf launch apply live --auto-approve --dry-run", 0)
+
+	p.wantSaid("sed s/prod,// captf.yaml >live.yaml; captf launch apply live --auto-approve --dry-run --stack-file live.yaml", 0)
 
 	list("live, blog: {file: other}")
 	p.wantSaid("captf status", 0, "prod (unlisted)")

@@ -20,7 +20,7 @@ func failed(err error) error {
 		return nil
 	case errors.As(err, &ended):
 		return cmdline.Exit(ended)
-	case errors.Is(err, request.ErrUnapproved), errors.Is(err, request.ErrTwin):
+	case errors.Is(err, request.ErrUnapproved), errors.Is(err, request.ErrUnreviewed), errors.Is(err, request.ErrTwin):
 		return cmdline.Exit{Code: result.ExitPerson, Err: err}
 	case errors.As(err, new(cmdline.Exit)):
 		return cmdline.Exit{Code: result.ExitUsage, Err: err}

@@ -108,6 +108,9 @@ func Recorded() Command {
 // IsRecorded reports whether the command takes the root module and the variables of the last apply.
 func (c Command) IsRecorded() bool { return c.Value("recorded") == "true" }
 
+// GuardsDeletes reports whether the command has --guard-deletes, which no approval gets past.
+func (c Command) GuardsDeletes() bool { return c.Value("guard-deletes") == "true" }
+
 // RepeatedBy returns the command that gives the inputs which an apply with --recorded has had after c: those of c, and
 // what the later one has added.
 func (c Command) RepeatedBy(later Command) Command {

@@ -105,7 +105,7 @@ func Read(path string, lookUp LookUp) (*File, error) {
 	if err := errors.Join(errCwd, errDir); err != nil {
 		return nil, err
 	}
-	f := &File{cwd: cwd, dir: dir, top: topOf(dir)}
+	f := &File{cwd: cwd, dir: dir, top: cmp.Or(repo.Limit(dir, ""), dir)}
 	f.Path = f.relative(filepath.Join(dir, filepath.Base(path)))
 	text, err := textfile.ReadFile(f.Path, maxSize)
 	if err != nil {

@@ -111,7 +111,7 @@ func (f *follower) printEnd(run launch.Run) {
 // planCommand returns [display.Ending.PlanCommand]. No approval gets past --guard-deletes, which needs other advice.
 func (f *follower) planCommand() string {
 	c := f.request.Command()
-	if c == nil || (c.Op != naming.Apply && c.Op != naming.Destroy) || c.Value("guard-deletes") == "true" {
+	if c == nil || (c.Op != naming.Apply && c.Op != naming.Destroy) || c.GuardsDeletes() {
 		return ""
 	}
 	return c.Plan().Line(f.Screen.Captf(), f.Screen.Target(f.id))

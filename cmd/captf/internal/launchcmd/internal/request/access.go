@@ -75,7 +75,9 @@ func (in *inputs) takeAccess(last *launch.Access, d launch.Desired) (taken []str
 	if !in.namesRoot() && repeats(d) {
 		in.OwnBackend = last.OwnBackend
 	}
-	take("--backend-config", in.OwnBackend && in.BackendConfig == nil, last.BackendConfig != nil, func() { in.BackendConfig = last.BackendConfig })
+	take("--backend-config", in.OwnBackend && (in.BackendConfig == nil || in.addsBackendConfig), last.BackendConfig != nil, func() {
+		in.BackendConfig = overridden(last.BackendConfig, in.BackendConfig)
+	})
 	take("--workspace "+last.Workspace, in.OwnBackend && in.Workspace == "", last.Workspace != "", func() { in.Workspace = last.Workspace })
 	return taken, nil
 }

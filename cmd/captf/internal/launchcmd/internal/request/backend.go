@@ -53,6 +53,15 @@ func (o *Options) backendSettings(block *root.Backend) (pairs []string, err erro
 	return pairs, nil
 }
 
+// overridden joins two lists of KEY=VALUE pairs. For a key that both have, the later one counts.
+func overridden(earlier, later []string) []string {
+	isSetLater := func(pair string) bool {
+		key, _, _ := strings.Cut(pair, "=")
+		return slices.ContainsFunc(later, func(other string) bool { return strings.HasPrefix(other, key+"=") })
+	}
+	return append(slices.DeleteFunc(slices.Clone(earlier), isSetLater), later...)
+}
+
 func (o *Options) maySet(block *root.Backend, key string) bool {
 	if block == nil {
 		return true

@@ -42,6 +42,8 @@ type inputs struct {
 	cliConfig       []byte
 	// namesSpot is true if the command line has --spot, also with the value false.
 	namesSpot bool
+	// addsBackendConfig is true if the record stands in for the stack file's backend-config, to which a typed one adds.
+	addsBackendConfig bool
 	// dropsPolicy is true with --policy=none. remembersPolicy is true if Template.Policy is that of the last apply.
 	dropsPolicy, remembersPolicy bool
 	hadPolicy                    bool // the last apply has recorded a policy

@@ -2,11 +2,13 @@ package request
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/launch"
 )
 
@@ -52,11 +54,27 @@ func withoutListedAccess(last *launch.Record, mentions func(key string) bool, ow
 
 // listedRecord returns what a plan or an apply of a listed stack may take from the record of the last apply, which may be
 // nil.
-func (o *Options) listedRecord(listed *stackfile.Stack, last *launch.Record, in inputs) (*launch.Record, error) {
+func (o *Options) listedRecord(e Env, last *launch.Record, in inputs) (*launch.Record, error) {
+	listed := e.Listed
 	mentions := func(key string) bool { return listed.Has(key) || o.isGiven(key) }
 	record, unmentioned := withoutListedAccess(last, mentions, in.OwnBackend)
 	if len(unmentioned) > 0 {
 		return nil, cmdline.Usagef("the last apply of %s had a setting that %s lacks: write %s", listed.Name, listed.File().Path, strings.Join(unmentioned, "; and "))
 	}
+	if dropped := droppedPatterns(last, in.PassEnv); len(dropped) > 0 {
+		e.Say("warning: the last apply also had `pass-env: %s`, which this run does not pass", stackfile.FlowList(dropped))
+	}
 	return record, nil
+}
+
+// droppedPatterns returns the --pass-env patterns of a record that a new list lacks. The record may have more than the
+// file ever had, because a launch without a stack file keeps the patterns of earlier applies. An empty list drops all of
+// them on purpose.
+func droppedPatterns(last *launch.Record, passed []string) []string {
+	if last == nil || last.Access == nil || len(passed) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(last.Access.PassEnv), func(had string) bool {
+		return slices.ContainsFunc(passed, func(given string) bool { return passenv.Match(given, had) })
+	})
 }

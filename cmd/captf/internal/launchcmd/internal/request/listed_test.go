@@ -3,6 +3,7 @@ package request
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -37,5 +38,14 @@ func TestListedStackTakesNoAccessFromItsRecord(t *testing.T) {
 	moved := &launch.Record{Access: &launch.Access{ServiceAccount: launch.DefaultServiceAccount, BackendConfig: []string{"key=a"}, Workspace: "blue"}}
 	if _, asked := withoutListedAccess(moved, func(string) bool { return false }, false); asked != nil {
 		t.Errorf("with the default account, and without a backend: %q", asked)
+	}
+}
+
+func TestPatternsThatAListDrops(t *testing.T) {
+	last := &launch.Record{Access: &launch.Access{PassEnv: []string{"TF_VAR_a", "KUBE_CTX"}}}
+	for passed, want := range map[string][]string{"TF_VAR_*": {"KUBE_CTX"}, "TF_VAR_a KUBE_CTX": nil, "": nil} {
+		if got := droppedPatterns(last, strings.Fields(passed)); !slices.Equal(got, want) {
+			t.Errorf("%q drops %q, want %q", passed, got, want)
+		}
 	}
 }

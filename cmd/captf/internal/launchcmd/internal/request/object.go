@@ -261,9 +261,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 }
 
 // isUnreviewedApply reports whether d is an apply whose plan nobody reads first.
-func isUnreviewedApply(d launch.Desired) bool {
-	return d.Op == naming.Apply && d.Approval.ExpectPlan == "" && d.Approval.Await == 0
-}
+func isUnreviewedApply(d launch.Desired) bool { return d.Op == naming.Apply && !isReviewed(d) }
 
 // checkDestination refuses a command such as state mv or import whose destination is outside [CalledModule], if the
 // root module is generated. That root module declares no resources, so the next apply would destroy the object.

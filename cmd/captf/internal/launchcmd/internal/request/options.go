@@ -236,7 +236,7 @@ func (o *Options) validate() error {
 	case o.recorded && (o.dir+o.root+o.module != "" || o.keepNothing || o.planDestroy):
 		return cmdline.Usagef("--recorded cannot be combined with -f, --root, --module, --destroy or --keep-root=false")
 	case o.dir == "" && (len(o.include) > 0 || o.folderName != ""):
-		return cmdline.Usagef("--include and --folder-name are for the folder of -f")
+		return cmdline.Usagef("--include and --folder-name are for the folder of -f, so give -f too")
 	case o.root != "" && !path.IsAbs(o.root) && !gitsource.Is(o.root):
 		return cmdline.Usagef("--root %q: want a path in the image from its root, such as %s, or a source such as %s; for a folder of this machine use -f",
 			o.root, naming.ModulePath, gitsource.Example)

@@ -3,6 +3,7 @@
 package request
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
+	"github.com/captf/captf-runner/cmd/captf/internal/repo"
 	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/options/planjson"
@@ -99,16 +101,18 @@ func (o *Options) Request(ctx context.Context, e Env, arg string) (*Request, err
 // which only the launcher chooses.
 func (r *Request) useStackFile(ctx context.Context, e Env, o *Options, arg string) {
 	object := r.Object
+	object.given.addsBackendConfig = e.Listed != nil && e.Listed.Has("backend-config") && !object.given.namesRoot()
 	switch {
 	case e.Listed == nil || o.recorded:
 	case o.plansOrApplies():
 		object.limitRecord = func(last *launch.Record, in inputs) (*launch.Record, error) {
-			return o.listedRecord(e.Listed, last, in)
+			return o.listedRecord(e, last, in)
 		}
 		object.checkNew = func(in inputs) (string, error) { return r.checkUnlisted(ctx, e, in) }
 	case object.given.usesRecord && !object.given.namesRoot():
 		object.unrecorded = sync.OnceValues(func() (inputs, error) {
-			return e.unrecordedInputs(ctx, r.Client, object.id.Namespace, o, arg, object.given)
+			in, err := e.unrecordedInputs(ctx, r.Client, object.id.Namespace, o, arg, object.given)
+			return in, cmp.Or(err, r.checkUnrecordedDestroy(in))
 		})
 	}
 }
@@ -122,6 +126,9 @@ func (e Env) liner(stack, namespace string) func(relaunch.Command) string {
 func (o *Options) clearPlanJSON() error {
 	if o.planJSON == "" || o.dryRun {
 		return nil
+	}
+	if err := repo.CheckTyped(o.planJSON, o.stackDir()); err != nil { // or a commit could have another file removed
+		return cmdline.Usagef("--plan-json %s: %w", o.planJSON, err)
 	}
 	if err := planjson.Clear(o.planJSON); err != nil {
 		return cmdline.Usagef("--plan-json: %w: name a file in a writable directory", err)

@@ -18,6 +18,9 @@ import (
 // approval.
 var ErrUnapproved = errors.New("this stack requires an approval, so no job was created")
 
+// ErrUnreviewed is like [ErrUnapproved], for a single launch whose plan somebody has to read.
+var ErrUnreviewed = errors.New("this run needs an approval, so no job was created")
+
 func (r *Request) requirement() requirement.Store {
 	return requirement.Store{Secrets: r.Client.CoreV1().Secrets(r.Object.id.Namespace), Suffix: naming.Suffix(r.Object.id)}
 }
@@ -32,21 +35,23 @@ func (r *Request) CheckApproval(ctx context.Context, d launch.Desired) error {
 		}
 	}
 	changes := d.Op == naming.Apply || d.Op == naming.Destroy
-	isReviewed := d.Approval.ExpectPlan != "" || d.Approval.Await > 0
-	if !changes || isReviewed {
+	if !changes || isReviewed(d) {
 		return nil
 	}
 	stored, err := r.requirement().Read(ctx)
 	if stored != "" || r.requiresApproval {
-		return r.unapproved(d.Op)
+		return fmt.Errorf("%w: %s", ErrUnapproved, r.howToApprove(d.Op))
 	}
 	return err
 }
 
-// unapproved returns [ErrUnapproved] with the command that makes the plan to approve.
-func (r *Request) unapproved(op naming.Op) error {
+// isReviewed reports whether somebody has read the plan of d, or will be asked to.
+func isReviewed(d launch.Desired) bool { return d.Approval.ExpectPlan != "" || d.Approval.Await > 0 }
+
+// howToApprove returns advice that ends with the command that makes the plan to approve.
+func (r *Request) howToApprove(op naming.Op) string {
 	command := relaunch.Of(launch.Run{Op: op}, r.Command())
-	return fmt.Errorf("%w: answer on a terminal without --auto-approve, or give --approve with the hash that this prints: %s", ErrUnapproved, r.line(command.Plan()))
+	return "answer on a terminal without --auto-approve, or give --approve with the hash that this prints: " + r.line(command.Plan())
 }
 
 // takeRequirement checks a new request against the stack's requirement of approvals, and handles the flag

@@ -5,9 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
 	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
+	"github.com/captf/captf-runner/cmd/captf/internal/repo"
 	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/stored/history"
@@ -24,7 +27,7 @@ import (
 // refuses an apply without an approval, and otherwise returns a warning for the reviewer.
 func (r *Request) checkUnlisted(ctx context.Context, e Env, in inputs) (warning string, _ error) {
 	id := r.Object.id
-	old, err := findUnlisted(ctx, inventory.Namespace{Client: r.Client, Name: id.Namespace}, e.Listed, in)
+	old, err := findUnlisted(ctx, inventory.Namespace{Client: r.Client, Name: id.Namespace}, e.Listed, r.Object.command.StackFile, in)
 	if old == "" {
 		return "", err
 	}
@@ -38,7 +41,7 @@ func (r *Request) checkUnlisted(ctx context.Context, e Env, in inputs) (warning 
 		remedy = "to rename it, run `" + state("pull", old) + " | " + state("push", id.Name) + " -`, and then `" + state("forget", old) + "`"
 	}
 	if isUnreviewedApply(r.Object.desired) {
-		return "", cmdline.Exit{Code: result.ExitPerson, Err: fmt.Errorf("%s; %s; otherwise %w", warning, remedy, r.unapproved(naming.Apply))}
+		return "", cmdline.Exit{Code: result.ExitPerson, Err: fmt.Errorf("%s; %s; otherwise %w: %s", warning, remedy, ErrUnreviewed, r.howToApprove(naming.Apply))}
 	}
 	e.Say("warning: %s; %s", warning, remedy)
 	return warning, nil
@@ -46,7 +49,8 @@ func (r *Request) checkUnlisted(ctx context.Context, e Env, in inputs) (warning 
 
 // findUnlisted returns the name of a live stack with the root module of these inputs, which has come from a stack file,
 // and which the file no longer lists. It returns "" if there is none, or if the listed stack has applied before.
-func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *stackfile.Stack, in inputs) (name string, _ error) {
+// file is the [relaunch.Command.StackFile] of this launch.
+func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *stackfile.Stack, file string, in inputs) (name string, _ error) {
 	stacks, err := namespace.Stacks(ctx)
 	if err != nil {
 		return "", err
@@ -65,6 +69,9 @@ func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *st
 		if command == nil || command.StackFile == "" || command.StackFile == cmdline.NoStackFile {
 			continue
 		}
+		if command.StackFile != file && isInCheckout(command.StackFile) { // as with one file for each environment
+			continue
+		}
 		kept, err := rootstore.Store{Secrets: namespace.Client.CoreV1().Secrets(namespace.Name), Object: s.Object}.Peek(ctx, rootstore.Applied)
 		if err != nil {
 			return "", err
@@ -79,6 +86,15 @@ func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *st
 		}
 	}
 	return name, nil
+}
+
+// isInCheckout reports whether a path of a recorded command names a file of this machine.
+func isInCheckout(path string) bool {
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(repo.Top(realPath(".")), path)
+	}
+	_, err := os.Stat(path)
+	return err == nil
 }
 
 // lastApplyOf returns an apply whose resources a stack may still have, or nil.

@@ -3,6 +3,7 @@ package request
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // A destroy, a drift check and the like repeat the last apply. This file is for a stack that has no record of one, such
@@ -57,6 +59,16 @@ func (e Env) unrecordedInputs(ctx context.Context, client kubernetes.Interface, 
 		return typed, err
 	}
 	return complete.given, nil
+}
+
+// checkUnrecordedDestroy refuses to destroy, without a review, whatever the backend of the file's root module holds. That
+// may be another stack's. The runner has a guard of its own, but the file's image may have an older runner.
+func (r *Request) checkUnrecordedDestroy(in inputs) error {
+	if d := r.Object.desired; d.Op != naming.Destroy || isReviewed(d) || !in.OwnBackend {
+		return nil
+	}
+	return cmdline.Exit{Code: result.ExitPerson, Err: fmt.Errorf("no apply is recorded, and the backend may hold another stack's resources: %w: %s",
+		ErrUnreviewed, r.howToApprove(naming.Destroy))}
 }
 
 // checkNoOwnBackend is for a destroy that has no root module. Without a state in Secrets, the launcher would report that
