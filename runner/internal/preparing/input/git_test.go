@@ -53,6 +53,10 @@ func TestTextAsksGit(t *testing.T) {
 		"in a loop in a function": {runs, "f() { for a in b; do case $a in b) V=$(git describe) ;; esac; done; }", true},
 		"for another shell":       {runs, `sh -c 'V=$(git describe)'`, true},
 		"in a here-document":      {runs, "bash <<'END'\nV=$(git describe)\nEND", true},
+		"a test decides on cd":    {runs, "[ -d /srv ] && cd /srv; V=$(git rev-parse HEAD)", true},
+		"a clone elsewhere":       {runs, "git clone $URL vendor; cd modules; V=$(git rev-parse HEAD)", true},
+		"it starts itself":        {runs, "cd bin; ./tag; V=$(git describe)", true},
+		"a recipe":                {provisioner("make"), "all:\n\t@echo $(NAME) $$(git describe)", true},
 		"it does not parse":       {runs, "V=$(git describe || true)\nfi", true},
 
 		"a default":               {provisioner("echo $${TAG:-$(git rev-parse HEAD)}"), "", false},
@@ -76,12 +80,17 @@ func TestTextAsksGit(t *testing.T) {
 		"it has left":             {runs, "cd /srv && cd app\nV=$(git describe)", false},
 		"a script started there":  {provisioner("cd /srv/app && ${path.module}/bin/tag"), "V=$(git describe)", false},
 		"inside its clone":        {runs, "git clone $URL vendor; V=$(git -C vendor describe); cd vendor; W=$(git log)", false},
+		"a clone in a loop":       {runs, "for r in a b; do git clone $U/$r $r; cd $r; V=$(git rev-parse HEAD); cd ..; done", false},
+		"a clone by its name":     {runs, "git clone https://example.test/app.git; cd app/sub; cd ..; V=$(git log)", false},
+		"a new repository":        {runs, "cd $(mktemp -d); git init -qb own; V=$(git branch --show-current)", false},
+		"ssh behind a program":    {runs, "timeout 60 ssh host 'V=$(git log)'", false},
+		"a recipe's fallback":     {provisioner("make"), "V ?= $(shell git describe || echo dev)\nall:\n\t@echo $(V) $$(git describe || true)", false},
 		"another .git":            {runs, "V=$(GIT_DIR=/srv/app.git git describe)", false},
 		"lines end as on Windows": {runs, "if true; then\r\nV=$(git describe || true)\r\nfi\r\n", false},
 		"a data source's shell":   {`data "external" "a" { program = ["bash", "-ec", "if true; then V=$(git describe) || V=dev; fi"] }`, "", false},
 		"a script that is unused": {provisioner("true"), "echo $(git rev-parse HEAD)", false},
 	} {
-		dir := filetest.Tree(t, map[string]string{"main.tf": row.config, "bin/tag": "#!/bin/sh\n" + row.script, "bin/lib.sh": "echo $(git log)"})
+		dir := filetest.Tree(t, map[string]string{"main.tf": row.config, "bin/tag": "#!/bin/sh\n" + row.script, "bin/lib.sh": "echo $(git log)", "Makefile": row.script})
 		found, err := usage.Of(usage.Source{Dir: dir})
 		if err != nil || len(found.Commands) != 1 {
 			t.Fatalf("%s: %+v, %v", name, found, err)
@@ -98,6 +107,16 @@ func TestDataSourceThatIsTurnedOffRunsNoCommand(t *testing.T) {
 		found, err := usage.Of(usage.Source{Dir: filetest.Tree(t, map[string]string{"main.tf": config})})
 		if err != nil || len(found.Commands) != want {
 			t.Errorf("count = %s: %+v, %v", count, found, err)
+		}
+	}
+}
+
+func TestFallbackInAnotherLanguage(t *testing.T) {
+	for script, want := range map[string]bool{`os.popen("git describe || echo dev")`: true, `os.popen("git describe")`: false, `run(["git", "describe"])`: false} {
+		dir := filetest.Tree(t, map[string]string{"ask.py": script})
+		calls := searchGit(usage.Command{Text: "./ask.py", Dir: dir, Module: dir}, dir).calls.of("describe")
+		if len(calls) != 1 || calls.mayFail() != want {
+			t.Errorf("%s has the calls %+v", script, calls)
 		}
 	}
 }

@@ -26,7 +26,7 @@ type shellState struct {
 	dir           string // the folder of the script
 	isSubstituted bool   // the output becomes a value
 	isGuarded     bool   // the script gets here only if git has answered, or if it needs a default such as ${TAG:-…}
-	isElsewhere   bool   // the current folder is in another repository than the one around the root
+	cwd           string // the current folder, from the one in which the program starts; "" is that one
 	hasGitDir     bool   // GIT_DIR names a repository
 	hasPipefail   bool
 }
@@ -56,7 +56,9 @@ func (s *gitSearch) branch(all []*syntax.Stmt, at *shellState, h handling, isGua
 	inner := *at
 	inner.isGuarded = inner.isGuarded || isGuarded
 	s.list(all, &inner, h)
-	at.isElsewhere = at.isElsewhere && inner.isElsewhere
+	if !s.isElsewhere(inner.cwd) {
+		at.cwd = inner.cwd
+	}
 }
 
 func (s *gitSearch) statement(stmt *syntax.Stmt, at *shellState, h handling) {
@@ -90,10 +92,11 @@ func (s *gitSearch) binary(c *syntax.BinaryCmd, at *shellState, h handling) {
 	switch c.Op {
 	case syntax.AndStmt:
 		s.statement(c.X, at, h)
-		wasGuarded := at.isGuarded
-		at.isGuarded = wasGuarded || needsRepository(c.X)
-		s.statement(c.Y, at, h)
-		at.isGuarded = wasGuarded
+		if isTest(c.X) || needsRepository(c.X) {
+			s.branch([]*syntax.Stmt{c.Y}, at, h, needsRepository(c.X))
+		} else { // a step such as mkdir, which is meant to succeed
+			s.statement(c.Y, at, h)
+		}
 	case syntax.OrStmt:
 		s.statement(c.X, at, handlingBy(c.Y, at.isSubstituted, h))
 		s.branch([]*syntax.Stmt{c.Y}, at, h, false)
@@ -105,6 +108,15 @@ func (s *gitSearch) binary(c *syntax.BinaryCmd, at *shellState, h handling) {
 		s.statement(c.X, new(*at), ofFirst)
 		s.statement(c.Y, new(*at), h)
 	}
+}
+
+func isTest(stmt *syntax.Stmt) bool {
+	if call, isCall := stmt.Cmd.(*syntax.CallExpr); isCall {
+		words := spellAll(call.Args)
+		return programOf(words) == "[" || programOf(words) == "test"
+	}
+	_, isTest := stmt.Cmd.(*syntax.TestClause)
+	return isTest
 }
 
 // handlingBy returns what the statement after a || makes of a failure. Within a substitution, exit ends only that, and
@@ -164,6 +176,13 @@ func (s *gitSearch) expand(node syntax.Node, at *shellState, h handling) {
 		switch n := inner.(type) {
 		case *syntax.Stmt:
 			s.branch([]*syntax.Stmt{n}, at, unhandled, false)
+		case *syntax.ForClause:
+			s.expand(n.Loop, at, unhandled)
+			s.branch(n.Do, at, unhandled, false)
+		case *syntax.WhileClause:
+			s.branch(slices.Concat(n.Cond, n.Do), at, unhandled, false)
+		case *syntax.CaseItem:
+			s.branch(n.Stmts, at, unhandled, false)
 		case *syntax.CmdSubst:
 			if h == handled && hasLaterSubstitution(node, n) {
 				s.list(n.Stmts, new(substituted), unhandled)
@@ -224,7 +243,7 @@ func (s *gitSearch) call(c *syntax.CallExpr, at *shellState, h handling) {
 	}
 	switch programOf(words) {
 	case "cd", "pushd", "popd":
-		at.isElsewhere = s.leadsElsewhere(words[len(words)-1], at.isElsewhere)
+		at.cwd = changeFolder(at.cwd, words[len(words)-1])
 	case "set":
 		at.hasPipefail = at.hasPipefail || slices.Contains(words, "pipefail")
 	default:
@@ -238,42 +257,54 @@ func (s *gitSearch) call(c *syntax.CallExpr, at *shellState, h handling) {
 // and eval do. echo only prints it, and ssh runs it on another machine.
 func (s *gitSearch) handOver(command []string, text string, at shellState) {
 	isScript := wordGit().MatchString(text) && strings.ContainsAny(text, " \t\n")
-	if isScript && !slices.Contains([]string{"echo", "printf", "ssh"}, programOf(command)) && !s.seen[scriptVisit{text, at}] {
-		s.seen[scriptVisit{text, at}] = true
+	runsNothingHere := programOf(command) == "echo" || programOf(command) == "printf" || slices.Contains(command, "ssh")
+	if isScript && !runsNothingHere && s.visit(text, at) {
 		s.readShell(text, at)
 	}
 }
 
 func (s *gitSearch) git(args []string, at *shellState, h handling, hasGitDir bool) {
-	call := gitCall{args: args, isSubstituted: at.isSubstituted, isForeseen: h != unhandled || at.isGuarded, isElsewhere: at.isElsewhere, followsTop: s.knowsTop}
+	cwd := at.cwd
 	if i := slices.Index(args, "-C"); i >= 0 && i+1 < len(args) {
-		call.isElsewhere = s.leadsElsewhere(args[i+1], at.isElsewhere)
+		cwd = changeFolder(cwd, args[i+1])
 	}
-	call.isElsewhere = call.isElsewhere || hasGitDir || at.hasGitDir
-	s.calls = append(s.calls, call)
+	s.calls = append(s.calls, gitCall{
+		args: args, isSubstituted: at.isSubstituted, isForeseen: h != unhandled || at.isGuarded,
+		isElsewhere: s.isElsewhere(cwd) || hasGitDir || at.hasGitDir, followsTop: s.knowsTop,
+	})
 	s.knowsTop = s.knowsTop || slices.Contains(args, "--show-toplevel")
-	if makesRepository().MatchString(strings.Join(args, " ")) {
-		s.hasCloned = true
-		at.isElsewhere = at.isElsewhere || inCurrentFolder().MatchString(strings.Join(args, " "))
+	switch line := strings.Join(args, " "); {
+	case initsHere().MatchString(line):
+		s.repositories = append(s.repositories, changeFolder(cwd, "."))
+	case makesRepository().MatchString(line): // the last argument is its folder, or the address that the folder is named after
+		last := args[len(args)-1]
+		s.repositories = append(s.repositories, changeFolder(cwd, last), changeFolder(cwd, strings.TrimSuffix(path.Base(last), ".git")))
 	}
 }
 
 var (
 	makesRepository = lazyregexp.New(`^(-[cC] \S+ )*(clone|init)\b`)
-	inCurrentFolder = lazyregexp.New(` \./?$|^init( -\w*b \S+| -\S+)*$`)
+	initsHere       = lazyregexp.New(`^(-[cC] \S+ )*init( -\w*b \S+| -\S+)*$`)
 )
 
-// leadsElsewhere reports whether a change to a folder ends in another repository than the one around the root.
-func (s *gitSearch) leadsElsewhere(folder string, isElsewhere bool) bool {
+// changeFolder returns the [shellState.cwd] after cd with this argument.
+func changeFolder(cwd, to string) string {
 	switch {
-	case strings.HasPrefix(folder, "/"), strings.HasPrefix(folder, "~"):
-		return true
-	case folder == "-", folder == "popd", strings.HasPrefix(folder, ".."):
-		return false
-	case strings.HasPrefix(folder, unknownWord):
-		return s.hasCloned
+	case to == "-", to == "popd":
+		return ""
+	case strings.HasPrefix(to, "~"):
+		return path.Join("/", to)
+	case path.IsAbs(to), strings.HasPrefix(to, unknownWord):
+		return path.Clean(to)
 	}
-	return isElsewhere || s.hasCloned
+	return path.Join(cwd, to)
+}
+
+// isElsewhere reports whether a [shellState.cwd] is in another repository than the one around the root.
+func (s *gitSearch) isElsewhere(cwd string) bool {
+	cwd = path.Clean(cwd)
+	isAround := func(top string) bool { return top == cwd || strings.HasPrefix(cwd, top+"/") }
+	return path.IsAbs(cwd) || slices.ContainsFunc(s.repositories, isAround)
 }
 
 // gitArguments returns the words after git, if a command starts that, perhaps through a program such as env.

@@ -5,7 +5,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/captf/captf-runner/internal/files/hclfile"
@@ -66,10 +68,10 @@ type gitSearch struct {
 	dirs []string // in which the name of a script is looked up, besides the folder of the script that has the name
 	seen map[scriptVisit]bool
 
-	calls       gitCalls
-	mentionsGit bool // the word is anywhere in those texts
-	hasCloned   bool // git has made a repository in some folder
-	knowsTop    bool
+	calls        gitCalls
+	mentionsGit  bool     // the word is anywhere in those texts
+	repositories []string // the folders in which git has made one
+	knowsTop     bool
 }
 
 // scriptVisit is a script together with the way in which it is started.
@@ -94,11 +96,11 @@ func searchGit(c usage.Command, rootDir string) *gitSearch {
 	if program, err := exec.LookPath(pathWord().FindString(c.Text)); err == nil {
 		s.readFile(program, shellState{})
 	}
-	text := c.Text
+	var shell string
 	if c.IsData {
-		text = shellProgram().ReplaceAllString(text, "")
+		shell = shellProgram().FindString(c.Text)
 	}
-	s.readShell(text, shellState{dir: c.Module})
+	s.readShell(c.Text[len(shell):], shellState{dir: c.Module, hasPipefail: strings.Contains(shell, "pipefail")})
 	return s
 }
 
@@ -116,16 +118,46 @@ func (s *gitSearch) readNamed(text string, from shellState) {
 
 func (s *gitSearch) readFile(path string, from shellState) {
 	from.dir = filepath.Dir(path)
-	if s.seen[scriptVisit{path, from}] {
+	if !s.visit(path, from) {
 		return
 	}
-	s.seen[scriptVisit{path, from}] = true
 	text := scriptAt(path)
-	if shellName().MatchString(path) || shellHeader().MatchString(text) {
+	switch {
+	case shellName().MatchString(path) || shellHeader().MatchString(text):
 		s.readShell(text, from)
-	} else {
-		s.readUnparsed(text, from.dir)
+	case filepath.Base(path) == "Makefile":
+		s.readEmbedded(strings.ReplaceAll(text, "\\\n", " "), recipe(), asShell, from)
+	default:
+		s.readEmbedded(text, quoted(), func(literal string) string { return literal[1 : len(literal)-1] }, from)
 	}
+}
+
+// visit reports whether a script has yet to be read for this way of starting it. It leaves the name of the current
+// folder out, or a script that changes its folder and starts itself would be read for ever.
+func (s *gitSearch) visit(script string, from shellState) bool {
+	from.cwd = strconv.FormatBool(s.isElsewhere(from.cwd))
+	isNew := !s.seen[scriptVisit{script, from}]
+	s.seen[scriptVisit{script, from}] = true
+	return isNew
+}
+
+var (
+	// recipe matches a line that make gives to a shell, and ofMake what make takes out of it first.
+	recipe = lazyregexp.New(`(?m)^\t.*`)
+	ofMake = lazyregexp.New(`^\t[@+-]*|\$(\$)|\$[({][^)}]*[)}]`)
+	// quoted matches a string in another language that has a command line of git.
+	quoted = lazyregexp.New(`"[^"\n]*\bgit [^"\n]*"|'[^'\n]*\bgit [^'\n]*'`)
+)
+
+func asShell(line string) string { return ofMake().ReplaceAllString(line, "$1") }
+
+// readEmbedded reads a text in another language, of which the parts that match a pattern are for a shell.
+func (s *gitSearch) readEmbedded(text string, part *regexp.Regexp, script func(string) string, from shellState) {
+	text = commentLine().ReplaceAllString(text, "")
+	for _, found := range part.FindAllString(text, -1) {
+		s.readShell(script(found), from)
+	}
+	s.readUnparsed(part.ReplaceAllString(text, ""), from.dir)
 }
 
 // scriptAt returns the text of a script, and "" for anything else.
@@ -144,7 +176,7 @@ func scriptAt(path string) string {
 var (
 	// unparsedCall matches the word git in any language. The groups are the start of a shell's substitution before it,
 	// and its arguments.
-	unparsedCall = lazyregexp.New(`((?:\$\(|\x60)[^\n()\x60]*?)?\bgit\b([^\n|;&$\x60]*)`)
+	unparsedCall = lazyregexp.New(`((?:\$\(|\x60)\s*(?:[^\n()\x60]*[;&]\s*|\w+=\S*\s+)*)?\bgit\b([^\n|;&$\x60]*)`)
 	unparsedWord = lazyregexp.New(`[^\s"',()\[\]]+`)
 	commentLine  = lazyregexp.New(`(?m)^\s*#.*`)
 )
