@@ -57,10 +57,10 @@ func (o *Operation) sayUnshownPlaces() {
 	for _, source := range o.Dir.Providers() {
 		providers = append(providers, path.Base(source))
 	}
-	unshown := o.place.configured.Unshown(providers, o.Recorder.Places.Places())
+	unshown := o.place.configured.Unshown(providers, o.place.before.Places, o.Recorder.Places.Places())
 	if len(unshown) > 0 && !o.place.saidUnshown {
 		o.place.saidUnshown = true
-		o.Steps.Console.Info("the run could not check that the login is for the right place, because neither the providers' log nor the configuration shows the " +
+		o.Steps.Console.Info("the run could not check that the login is for the right place, because the providers' log and the configuration show nothing to compare for the " +
 			strings.Join(unshown, " or the "))
 	}
 }

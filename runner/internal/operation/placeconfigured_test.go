@@ -91,10 +91,21 @@ func TestNewRegionOfSTSIsNoMove(t *testing.T) {
 	s.wantSteps("apply")
 }
 
+// azurerm 4 has logged its subscription, which version 5 does not.
+func TestPlaceThatOnlyAnotherSourceHasRecordedIsUnchecked(t *testing.T) {
+	s := newCloudStack(t, "azurerm", "", "ARM_SUBSCRIPTION_ID=home")
+	s.editRecord(func(r *approval.Ledger) { r.Whereabouts.Places = placement.Places{placement.Subscription: {"home"}} })
+	for _, want := range []int{1, 0} {
+		if log := s.apply(0).log; strings.Count(log, unchecked) != want {
+			t.Errorf("want %d messages:\n%s", want, log)
+		}
+	}
+}
+
 func TestUncheckedPlaceIsSaidOnceInARunWithSeveralCommands(t *testing.T) {
 	s := newCloudStack(t, "azurerm", "")
 	s.editRecord(func(r *approval.Ledger) { r.Whereabouts.Places = placement.Places{placement.Subscription: {"home"}} })
-	if log := s.run(naming.Destroy, 0).log; strings.Count(log, unchecked) != 1 || !strings.Contains(log, "shows the azurerm subscription") {
+	if log := s.run(naming.Destroy, 0).log; strings.Count(log, unchecked) != 1 || !strings.Contains(log, "for the azurerm subscription") {
 		t.Errorf("want one message that names the subscription:\n%s", log)
 	}
 	s.wantSteps("plan destroy")

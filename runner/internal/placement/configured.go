@@ -31,16 +31,17 @@ func (c Configured) Trusts(kind, place string) bool {
 	return kind != Region || !hasOwnSTS || slices.Contains(c.Places[ConfiguredRegion], place)
 }
 
-// Unshown returns the kinds of places that a login of these providers has, and that nothing has shown. The argument seen
-// has the places of the log and of the configuration.
-func (c Configured) Unshown(providers []string, seen Places) (unshown []string) {
+// Unshown returns the kinds of places that a login of these providers has, and that the run cannot check: nothing has
+// shown them, or only another source than the one that the last apply has recorded. The argument seen has the places of
+// the log and of the configuration.
+func (c Configured) Unshown(providers []string, recorded, seen Places) (unshown []string) {
 	for _, kind := range []string{Account, Region, Subscription} {
 		isUsed := slices.ContainsFunc(providers, func(provider string) bool { return slices.Contains(kindsOf(provider), kind) })
 		configured := configuredKinds[kind]
 		isUnread := slices.Contains(c.Unread, configured)
 		isLogged := len(seen[kind]) > 0 && (kind != Region || !isUnread) // see [Configured.Trusts]
 		isConfigured := len(seen[configured]) > 0 && !isUnread
-		if isUsed && !isLogged && !isConfigured {
+		if isUsed && (!isLogged && !isConfigured || recorded.isUnseen(seen, kind)) {
 			unshown = append(unshown, kind)
 		}
 	}

@@ -106,9 +106,11 @@ func (p Places) areAllIn(now Places, provider string) bool {
 
 // hasUnseen reports whether p has a kind of place of a provider, for which now has nothing to compare it with.
 func (p Places) hasUnseen(now Places, provider string) bool {
-	return slices.ContainsFunc(loggedKindsOf(provider), func(kind string) bool {
-		return len(p.sharedSources(p, kind)) > 0 && len(p.sharedSources(now, kind)) == 0
-	})
+	return slices.ContainsFunc(loggedKindsOf(provider), func(kind string) bool { return p.isUnseen(now, kind) })
+}
+
+func (p Places) isUnseen(now Places, kind string) bool {
+	return len(p.sharedSources(p, kind)) > 0 && len(p.sharedSources(now, kind)) == 0
 }
 
 // sharedSources returns those of [sourcesOf] a kind of which both p and now have places.
