@@ -86,7 +86,7 @@ func (j *job) run(t *testing.T, flags ...string) (o outcome) {
 		"--event-object", about, "--job-name", j.object.Name, "--job-uid", string(j.object.UID), "--backend", "kubernetes",
 		"--backend-config", "secret_suffix=demo", "--backend-config", "namespace=" + j.namespace, "--backend-config", "config_path=" + j.kubeconfig}, flags...)
 	cmd := exec.CommandContext(ctx, tools.Build(t, "./cmd/captf-runner"), args...)
-	cmd.Env, cmd.Dir = []string{"PATH=" + os.Getenv("PATH")}, j.dir
+	cmd.Env, cmd.Dir = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + filepath.Join(j.dir, "work")}, j.dir
 	cmd.WaitDelay = 5 * time.Second
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out

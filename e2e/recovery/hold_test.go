@@ -7,13 +7,17 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/stored/journal"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -86,8 +90,8 @@ func TestStopDuringTheFirstHoldChangesNothing(t *testing.T) {
 	}
 }
 
-// The journal stays at its first write that marks a provisioner ahead. The third provisioner starts after that write, and
-// the end of the fourth saves its object as complete.
+// The journal is put back to its first write that marks a provisioner ahead, as if no later one had arrived. The third
+// provisioner starts after that write, and the end of the fourth saves its object as complete.
 func TestKilledProvisionerThatWasMarkedAheadRunsAgain(t *testing.T) {
 	t.Parallel()
 	f, k, faults := harness.FaultyCluster(t, tools.Default(t, "terraform").Runtime)
@@ -99,14 +103,23 @@ resource "terraform_data" "step" {
 }`)
 	harness.Overwrite(t, f.Files+"/script", `mkdir first || mkdir second || { mkdir third && echo $index >slow && sleep 300; } || until [ -s slow ]; do sleep 0.1; done`)
 	isAhead := func(e journal.Entry) bool { return e.Provisioning && e.Status == journal.Planned }
-	faults.Harms(harness.When(func(r *http.Request) bool {
-		return writesJournal(r) && slices.ContainsFunc(k.Journal(t).Runs, func(run journal.Run) bool { return slices.ContainsFunc(run.Entries, isAhead) })
-	}, harness.Hangs))
+	var first atomic.Pointer[journal.Journal]
+	faults.Harms(func(r *http.Request) harness.Fate {
+		if writesJournal(r) && first.Load() == nil {
+			if j := k.Journal(t); len(j.Runs) > 0 && slices.ContainsFunc(j.Runs[0].Entries, isAhead) {
+				first.Store(&j)
+			}
+		}
+		return harness.Passes
+	})
 	l := f.Start(t, "apply", "--checkpoint", "--parallelism=2")
-	l.Await(t, "all four are saved", func() bool { return strings.Count(string(k.State(t)), "index_key") == 4 })
+	l.Await(t, "all four are saved", func() bool { return first.Load() != nil && strings.Count(string(k.State(t)), "index_key") == 4 })
 	l.KillPod(t)
-	faults.WantHarmed(t)
-	faults.Harms(nil)
+	stored := k.Read(t, naming.JournalSecret(k.Suffix))
+	stored.Data[journal.DataKey], stored.ResourceVersion = journal.Encode(*first.Load()), ""
+	if _, err := k.Server.Clientset().CoreV1().Secrets(stored.Namespace).Update(t.Context(), stored, metav1.UpdateOptions{}); err != nil {
+		t.Fatal(err)
+	}
 
 	harness.Overwrite(t, f.Files+"/script", `[ $index != $(cat slow) ] || touch done`)
 	f.Must(t, 0, "apply", "--force-unlock", k.Holder(t))

@@ -110,7 +110,7 @@ func (tr *trial) command(op, workdir, result string, flags ...string) *exec.Cmd 
 		tr.store.settings(tr.proxy.url()), flags)
 	cmd := exec.Command(tr.binary, args...)
 	cmd.Dir = tr.dir
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "PROBE_LEDGER=" + tr.ledger, "PROBE_GATES=" + tr.gates}
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + workdir, "PROBE_LEDGER=" + tr.ledger, "PROBE_GATES=" + tr.gates}
 	if tr.moment == atStateWrite { // it is the last write, after the providers have ended
 		cmd.Env = append(cmd.Env, harness.NoCheckpoints)
 	}
