@@ -132,7 +132,7 @@ func TestListThatWouldDropAnInheritedValueIsRefused(t *testing.T) {
 	for _, row := range []struct{ shared, own, want string }{
 		{"var-file: common.tfvars", "var-file: prod.tfvars", "write var-file: [common.tfvars, prod.tfvars]"},
 		{"var: [team=a, size=1]", `var: "size=[2]"`, `write var: [team=a, "size=[2]"]`},
-		{"env-from-secret: stage", "env-from-secret: prod", "would drop stage, which it gets from line 1: move that to the stacks that need it"},
+		{"env-from-secret: stage", "env-from-secret: prod", "would drop stage, which it gets from line 1: take that out of the shared defaults or anchor"},
 		{"backend-config: [dynamodb_table=locks, key=a]", "backend-config: key=b", "write backend-config: [dynamodb_table=locks, key=b]"},
 		{"pass-env: A", "pass-env: B", "write pass-env: [A, B]"},
 
@@ -170,6 +170,21 @@ func TestTypedBackendConfigAddsToTheFiles(t *testing.T) {
 	inRepository(t, "stacks: {prod: {backend-config: bucket=a, env-from-secret: aws}}")
 	if got, _ := supply("launch plan prod --backend-config key=b --env-from-secret other"); got != "--backend-config=bucket=a" {
 		t.Errorf("the file adds %s", got)
+	}
+}
+
+func TestAnchorHasAKeyOfItsOwn(t *testing.T) {
+	inRepository(t, "")
+	for top, want := range map[string]string{
+		"x-common: &common {image: a}":                  "--image=a",
+		"common: &common {image: a}":                    "anchors such as x-common: &common",
+		"x-other: {}\nx-common: &common {image: a}":     `unknown key "x-other"`,
+		"x-common: &common {image: a, receipts: false}": "would lift a safeguard",
+	} {
+		filetest.Put(t, "captf.yaml", top+"\nstacks: {prod: {<<: *common}}")
+		if got, _ := supply("launch plan prod"); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", top, got)
+		}
 	}
 }
 

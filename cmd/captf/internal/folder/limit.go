@@ -55,11 +55,12 @@ func (t *tree) checkLimit(path string) error {
 	if subpath.Contains(t.limit.top, target) {
 		place = "a part of .git"
 	}
-	refusal := fmt.Sprintf("%s, which is %s: if the Job may have it, give --include %s on the command line", within(t.root, target), place, shell.Quote(target))
+	what := within(t.root, target) + ", which is " + place
+	include := "if the Job may have it, give --include " + shell.Quote(target) + " on the command line"
 	for _, link := range slices.Sorted(maps.Keys(t.entries)) {
 		if t.entries[link].target == target {
-			return fmt.Errorf("the link %s leads to %s; otherwise name the link in a %s", within(t.root, link), refusal, ignoreFile)
+			return fmt.Errorf("the link %s leads to %s: name the link, or a folder around it such as .venv, in a %s; or, %s", within(t.root, link), what, ignoreFile, include)
 		}
 	}
-	return fmt.Errorf("the root refers to %s", refusal)
+	return fmt.Errorf("the root refers to %s: %s", what, include)
 }

@@ -49,7 +49,8 @@ func (s *Stack) checkNothingDropped(e entry) error {
 	if len(dropped) == 0 {
 		return nil
 	}
-	return s.file.errorAt(e.line, "%s: the list of %s would drop %s, which it gets from line %d: move that to the stacks that need it, or, if %[2]s needs it too, write %[1]s: %[5]s",
+	return s.file.errorAt(e.line, "%s: the list of %s would drop %s, which it gets from line %d: "+
+		"take that out of the shared defaults or anchor, and give it to each stack that needs it; only if %[2]s needs it too, write %[1]s: %[5]s",
 		e.key, s.Name, strings.Join(dropped, ", "), line, FlowList(slices.Concat(dropped, e.values)))
 }
 

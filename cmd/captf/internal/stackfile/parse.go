@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
@@ -49,7 +50,10 @@ func (p parser) parse(text []byte) error {
 		case "stacks":
 			return p.eachKey(value, "stacks", p.addStack)
 		}
-		return p.errorAt(key.Line, "unknown key %q%s: the file has defaults and stacks", key.Value, didYouMean(key.Value, []string{"defaults", "stacks"}))
+		if strings.HasPrefix(key.Value, "x-") && value.Anchor != "" { // its keys are checked in each stack that uses it
+			return nil
+		}
+		return p.errorAt(key.Line, "unknown key %q%s: the file has defaults and stacks, and anchors such as x-common: &common", key.Value, didYouMean(key.Value, []string{"defaults", "stacks"}))
 	})
 	if err == nil && len(p.Stacks) == 0 {
 		return p.errorAt(1, "it has no stacks")
@@ -204,7 +208,7 @@ func (p parser) checkValue(flag *pflag.Flag, value string) (string, error) {
 	case lifting[flag.Name] == value:
 		return "", fmt.Errorf("%s would lift a safeguard, and any commit can change this file: give --%s=%[1]s on the command line", value, flag.Name)
 	case isPath(flag.Name, value) && (filepath.IsAbs(value) || !p.mayName(filepath.Join(p.dir, value))):
-		return "", fmt.Errorf("%s leads out of the repository's files: want a path relative to this file", value)
+		return "", fmt.Errorf("%s leads out of the repository's files: want a relative path that stays inside, or give --%s on the command line", value, flag.Name)
 	}
 	return value, flag.Value.Set(value)
 }
