@@ -33,7 +33,7 @@ func TestCommandOfTheReadme(t *testing.T) {
 	f, k := harness.ClusterFixture(t, tofu)
 	k.Hold(t, harness.StaleID, "runner@gone")
 	here := strings.NewReplacer(
-		"bin/captf-runner run", tools.Build(t, "./cmd/captf-runner")+" run", "--bin tofu", "--bin "+tofu.Path, "examples/", tools.Root(t)+"/examples/",
+		"bin/captf-runner run", tools.Build(t, "./cmd/captf-runner")+" run", "--bin tofu", "--bin "+tools.Bin(t, "tofu"), "examples/", tools.Root(t)+"/examples/",
 		"first-try", k.Suffix, "Secret captf/", "Secret "+k.Object.Namespace+"/", "namespace=captf", "namespace="+k.Object.Namespace, "$HOME/.kube/config", k.Kubeconfig)
 	shell := exec.CommandContext(t.Context(), "sh", "-c", here.Replace(command))
 	shell.Dir = f.Dir
