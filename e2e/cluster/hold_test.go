@@ -12,7 +12,6 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/test/mirrortest"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -36,10 +35,7 @@ const heldLine = "no further change begins until the run can record it"
 
 // newGenerated puts that root in the place of root.yaml, and lets the Jobs manage ConfigMaps.
 func newGenerated(t *testing.T) *subject {
-	s := newSubject(t, "opentofu")
-	url, ca := serveToPods(t, realProviders(t, "kubernetes"))
-	s.kubectl(t, "create", "configmap", "demo-root", "--from-literal=main.tf="+generatedRoot, "--from-literal=terraform.tfvars=namespace="+strconv.Quote(s.object.Namespace),
-		"--from-literal=ca="+ca, "--from-literal=cli.tfrc="+mirrortest.Config(url))
+	s := newKubernetesRoot(t, generatedRoot)
 	s.kubectl(t, "create", "role", "maps", "--resource=configmaps", "--verb=get,list,create,delete")
 	s.kubectl(t, "create", "rolebinding", "maps", "--role=maps", "--serviceaccount="+s.object.Namespace+":captf-runner")
 	return s
