@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/internal/state/copies/clientgo"
 	"github.com/captf/captf-runner/internal/text/table"
@@ -59,6 +60,7 @@ func (a *app) newCopiesCommand(name, short string, only func(copies.Set) bool) *
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
 		Use: name + " STACK", Short: short, Args: which.args, ValidArgsFunction: a.completeObject,
+		Annotations: stackfile.Reads.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, o, err := a.object(c.Context(), which, args)
 			if bare, isBare := errors.AsType[bareState](err); isBare && only != nil {
@@ -129,7 +131,8 @@ func (a *app) newBackupCommand() *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
 		Use: "backup STACK", Short: "Back up a state",
-		Args: which.args, ValidArgsFunction: a.completeObject,
+		Annotations: stackfile.Changes.Annotations(),
+		Args:        which.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, o, err := a.objectInCluster(c.Context(), which, args)
 			if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/forget"
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/internal/text/table"
@@ -32,6 +33,7 @@ func (a *app) newStateForgetCommand() *cobra.Command {
 	flags := &forgetFlags{}
 	c := &cobra.Command{
 		Use: "forget STACK", Short: "Give up the state of a stack, and leave its resources as they are",
+		Annotations: stackfile.Changes.Annotations(),
 		Long: `Give up the state of a stack after you have copied it to another stack or backend. This backs up the state, and then
 deletes it with the stack's Jobs and recorded roots. It touches no resource, and no state in a root's own backend.
 Afterwards the name is new, so another apply would create everything again. state purge deletes what is left.`,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/text/table"
@@ -39,7 +40,8 @@ func (a *app) newHistoryCommand() *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
 		Use: "history STACK", Short: "List the runs of a stack, newest first, and who has started them",
-		Args: which.args, ValidArgsFunction: a.completeObject,
+		Annotations: stackfile.Reads.Annotations(),
+		Args:        which.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
 			_, views, err := a.runs(c.Context(), which, args)
 			if err != nil {

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/naming"
@@ -42,6 +43,7 @@ func (a *app) newLeaseShowCommand() *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
 		Use: "show [STACK]", Short: "Show the leases of a stack and its cluster, or all of a namespace",
+		Annotations:       stackfile.Reads.Annotations(),
 		ValidArgsFunction: a.completeObject,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {

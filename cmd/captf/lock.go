@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/state/stacklock"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/internal/text/table"
@@ -133,7 +134,8 @@ func (a *app) newLockShowCommand() *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
 		Use: "show STACK", Short: "Show who holds the lock on a state, and whether that holder is dead",
-		Args: which.args, ValidArgsFunction: a.completeObject,
+		Annotations: stackfile.Reads.Annotations(),
+		Args:        which.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
 			_, _, v, err := a.findLock(c.Context(), which, args)
 			if err != nil {

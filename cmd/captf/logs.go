@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/stored/history"
@@ -39,6 +40,7 @@ func (a *app) newLogsCommand() *cobra.Command {
 	}
 	c := &cobra.Command{
 		Use: "logs STACK [RUN]", Short: "Print the end of the log of the newest run, or of one that history lists",
+		Annotations: stackfile.Reads.Annotations(),
 		Long: `Print the end of a run's log, as its runner has saved it. The pod and the Job need not exist any more. RUN is the
 first column of history, or the name of the Job.`,
 		ValidArgsFunction: a.completeObject,

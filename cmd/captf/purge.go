@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/forget"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/internal/text/shell"
@@ -27,7 +28,8 @@ func (a *app) newStatePurgeCommand() *cobra.Command {
 	flags := &purgeFlags{mayLackState: true}
 	c := flags.addTo(&cobra.Command{
 		Use: "purge STACK", Short: "Delete the backups, the history and all else that is left of a forgotten stack",
-		Args: flags.args, ValidArgsFunction: a.completeObject,
+		Annotations: stackfile.Changes.Annotations(),
+		Args:        flags.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error { return a.purge(c.Context(), flags, args) },
 	})
 	c.Flags().StringArrayVar(&flags.lineages, "lineage", nil, "delete the copies of the state with this `lineage` although it was never destroyed; repeatable")

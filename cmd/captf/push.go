@@ -10,6 +10,7 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
 	"github.com/captf/captf-runner/cmd/captf/internal/push"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/files/textfile"
 	"github.com/captf/captf-runner/internal/state/tfstate"
@@ -30,6 +31,7 @@ func (a *app) newStatePushCommand() *cobra.Command {
 	flags := &pushFlags{mayBeNew: true}
 	c := &cobra.Command{
 		Use: "push STACK FILE", Short: "Make a file the state of a stack",
+		Annotations: stackfile.Changes.Annotations(),
 		Long: `Make a file the state of a stack, under its lock and with the labels that its Jobs look for. FILE is a
 terraform.tfstate or what state pull prints; - is standard input. The present state is
 backed up first, and if it may have resources, it is replaced only with --force.`,

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/lock"
@@ -23,6 +24,7 @@ func (a *app) newLockReleaseCommand() *cobra.Command {
 	which, out, may := &objectFlags{}, &output{}, permission{}
 	c := &cobra.Command{
 		Use: "release STACK", Short: "Release a lock whose holder is dead",
+		Annotations: stackfile.Changes.Annotations(),
 		Long: `Release a lock whose holder is dead. A stale lock, whose holder was a pod of the stack's own Jobs that is
 gone or has ended, is released at once. Any other lock is released only with --foreign and its ID: make sure that its
 holder is dead first. If somebody else takes the lock in the meantime, it is left alone.`,

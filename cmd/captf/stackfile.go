@@ -20,12 +20,6 @@ import (
 
 const withoutFile = "--" + cmdline.StackFileFlag + "=" + cmdline.NoStackFile
 
-// onlyReading has the commands that change nothing, so that their flags may contradict the stack file.
-var onlyReading = []string{
-	"debug", "doctor", "history", "launch attach", "launch plan", "lease show", "lock show", "logs", "output", "plan show",
-	"state backups", "state diff", "state explain", "state pull", "state rescue", "state show", "status",
-}
-
 // readStackFile returns the file that the value of --stack-file chooses, or nil if there is none.
 func (a *app) readStackFile(named string) (*stackfile.File, error) {
 	if named == cmdline.NoStackFile {
@@ -75,25 +69,21 @@ func (a *app) trial() *app { return &app{name: a.name, streams: a.streams, flags
 func (a *app) withStackFile(c *cobra.Command, args []string) ([]string, error) {
 	trial := a.trial()
 	parsed, rest, _ := trial.newRootCommand().Find(args)
-	namesStack := strings.Contains(parsed.Use, "STACK") || strings.Contains(parsed.Use, "SOURCE")
-	if !namesStack || parsed.ParseFlags(rest) != nil || parsed.Flags().NArg() == 0 || cmdline.CheckNotEmpty(parsed.Flags()) != nil {
+	use, op := stackfile.Declared(parsed.Annotations)
+	if use == "" || parsed.ParseFlags(rest) != nil || parsed.Flags().NArg() == 0 || cmdline.CheckNotEmpty(parsed.Flags()) != nil {
 		return args, nil // the command reports what is wrong, or prints its help
 	}
 	file, err := a.readStackFile(trial.stackFile)
 	if file == nil {
 		return args, err
 	}
-	path := strings.TrimPrefix(parsed.CommandPath(), a.name+" ")
-	command := stackfile.Command{Given: parsed.Flags()}
-	if operation, isLaunch := strings.CutPrefix(path, "launch "); isLaunch {
-		command.Op, _ = naming.ParseOp(operation) // attach and cancel are none
-	}
-	stack, err := namedIn(file, parsed)
-	if err != nil || stack == nil && strings.Contains(parsed.Use, "SOURCE") { // it names a file or an address
+	command := stackfile.Command{Given: parsed.Flags(), Op: op}
+	stack, err := namedIn(file, use, parsed.Flags())
+	if err != nil || stack == nil && use == stackfile.ReadsSources { // it names a file or an address
 		return args, err
 	}
 	a.listed = stack
-	note, changes := "", !slices.Contains(onlyReading, path)
+	note, changes := "", use == stackfile.Changes
 	if stack == nil {
 		stack, note = &file.Unlisted, file.Lacks(parsed.Flags().Arg(0)).Error()+", so only its default context and namespace count"
 		err = checkUnlisted(file, command, changes)
@@ -161,12 +151,12 @@ func checkUnlisted(file *stackfile.File, c stackfile.Command, changes bool) erro
 }
 
 // namedIn returns the stack of the file that a parsed command names, or nil.
-func namedIn(file *stackfile.File, parsed *cobra.Command) (*stackfile.Stack, error) {
-	first := stackOf(file, parsed.Flags().Arg(0))
-	if parsed.Name() != "diff" {
+func namedIn(file *stackfile.File, use stackfile.Use, parsed *pflag.FlagSet) (*stackfile.Stack, error) {
+	first := stackOf(file, parsed.Arg(0))
+	if use != stackfile.ReadsSources {
 		return first, nil
 	}
-	second := stackOf(file, parsed.Flags().Arg(1))
+	second := stackOf(file, parsed.Arg(1))
 	if first != nil && second != nil && placeOf(first) != placeOf(second) {
 		return nil, cmdline.Usagef("%s has %s and %s in different places: pull one of the states into a file first", file.Path, first.Name, second.Name)
 	}

@@ -9,10 +9,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
 	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -124,6 +126,28 @@ func TestEachCommandTakesItsKeysFromTheStackFile(t *testing.T) {
 		if strings.HasPrefix(got, "--") != strings.HasPrefix(notes, "using captf.yaml: context ") || strings.Count(notes, "\n") > 1 {
 			t.Errorf("%s says %q", line, notes)
 		}
+	}
+}
+
+func TestEachCommandThatNamesAStackDeclaresItsUse(t *testing.T) {
+	var changing []string
+	var check func(*cobra.Command)
+	check = func(c *cobra.Command) {
+		use, _ := stackfile.Declared(c.Annotations)
+		if namesStack := strings.Contains(c.Use, "STACK") || strings.Contains(c.Use, "SOURCE"); namesStack != (use != "") {
+			t.Errorf("%s has the use %q: see stackfile.Use", c.UseLine(), use)
+		}
+		if use == stackfile.Changes {
+			changing = append(changing, c.Name())
+		}
+		for _, sub := range c.Commands() {
+			check(sub)
+		}
+	}
+	check(newTree())
+	const want = "apply cancel destroy drift exec recover refresh restore release backup forget purge push recover"
+	if got := strings.Join(changing, " "); got != want {
+		t.Errorf("the commands that may not contradict the file:\n got %s\nwant %s", got, want)
 	}
 }
 

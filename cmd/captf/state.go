@@ -14,6 +14,7 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/state/trust"
 	"github.com/captf/captf-runner/internal/text/plural"
@@ -205,6 +206,7 @@ func (a *app) newStateShowCommand() *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
 		Use: "show STACK", Short: "Show whether a state can be read, its serial, lineage and sizes",
+		Annotations: stackfile.Reads.Annotations(),
 		Long: `Show whether a state can be read, its serial, lineage and sizes. The exit code is 1 if it cannot be read or does not
 exist, and 0 if OpenTofu encrypted it.`,
 		Args: which.args, ValidArgsFunction: a.completeObject,
@@ -285,6 +287,7 @@ func (a *app) newStatePullCommand() *cobra.Command {
 	flags := &sourceFlags{}
 	c := &cobra.Command{
 		Use: "pull STACK[@COPY]", Short: "Print a state, or a copy of it, as the runtime wrote it",
+		Annotations: stackfile.Reads.Annotations(),
 		Long: `Print a state as the runtime wrote it, decompressed, with all its secrets. COPY is the serial or the name of a
 backup or rescue set, as listed by state backups.`,
 		Args: flags.args, ValidArgsFunction: a.completeObject,

@@ -18,6 +18,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/hclvalue"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -34,6 +35,7 @@ func (a *app) newOutputCommand() *cobra.Command {
 	f := &outputFlags{}
 	c := &cobra.Command{
 		Use: "output STACK [NAME]", Short: "Print the outputs in a state, as terraform output does",
+		Annotations: stackfile.Reads.Annotations(),
 		Long: `Print the outputs in a state, as terraform output does. No Job is started. Only the list in text hides
 sensitive values: NAME, --raw and -o json print them.
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
 	"github.com/captf/captf-runner/cmd/captf/internal/next"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/history"
@@ -59,6 +60,7 @@ func (a *app) newStatusCommand() *cobra.Command {
 	all, out := false, &output{}
 	c := &cobra.Command{
 		Use: "status [STACK]", Short: "List the stacks with their last run, their drift, and what waits for a person",
+		Annotations: stackfile.Reads.Annotations(),
 		Args: func(_ *cobra.Command, args []string) error {
 			switch {
 			case len(args) > 1:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/display"
 	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/request"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 )
 
 // cancelTimeout limits the command cancel, in case the API server does not answer. The command does not react to
@@ -18,8 +19,9 @@ const cancelTimeout = 2 * time.Minute
 func (e Env) newCancel() *cobra.Command {
 	var options request.Cancel
 	c := &cobra.Command{
-		Use:   "cancel JOB|STACK",
-		Short: "Stop a Job and its successors, or whatever runs for a stack",
+		Use:         "cancel JOB|STACK",
+		Annotations: stackfile.Changes.Annotations(),
+		Short:       "Stop a Job and its successors, or whatever runs for a stack",
 		Long: `Stop a Job and its successors, or whatever runs for a stack. The pod saves its state and releases its lock, no
 further Job is started, and the approval of an unfinished apply or destroy ends. Nothing is rolled back.
 

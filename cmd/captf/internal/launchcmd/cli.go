@@ -105,10 +105,11 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed, 
 func (e Env) newOp(op naming.Op, text string) *cobra.Command {
 	options := request.NewOptions(op)
 	c := &cobra.Command{
-		Use:   string(op) + " STACK",
-		Short: text,
-		Args:  oneArg("one STACK, such as prod"),
-		RunE:  e.command(options.Request),
+		Use:         string(op) + " STACK",
+		Annotations: stackfile.LaunchAnnotations(op),
+		Short:       text,
+		Args:        oneArg("one STACK, such as prod"),
+		RunE:        e.command(options.Request),
 	}
 	if op == naming.Apply || op == naming.Destroy {
 		c.Long = text + "\n\n" + aboutAsking
@@ -139,10 +140,11 @@ that declares the resource. If the root only calls a module, every address begin
 func (e Env) newAttach() *cobra.Command {
 	var attach request.Attach
 	c := &cobra.Command{
-		Use:   "attach JOB|STACK",
-		Short: "Follow a Job, or the newest Job of a stack, and record its outcome",
-		Args:  oneArg("the name of one Job or stack"),
-		RunE:  e.command(attach.Request),
+		Use:         "attach JOB|STACK",
+		Annotations: stackfile.Reads.Annotations(),
+		Short:       "Follow a Job, or the newest Job of a stack, and record its outcome",
+		Args:        oneArg("the name of one Job or stack"),
+		RunE:        e.command(attach.Request),
 	}
 	attach.AddFlags(c.Flags())
 	return c
