@@ -14,7 +14,7 @@ import (
 //
 // No kill follows a signal to this command alone, as from timeout. So the time counts from the signal to wrap.
 func (p *inPlace) prepareLastCall(ctx context.Context) {
-	if !strings.Contains(p.place.Settings.Values["address"], "/api/v4/projects/") {
+	if !strings.Contains(p.location.Settings.Values["address"], "/api/v4/projects/") {
 		return
 	}
 	own, err := p.standalone.ReadPod(ctx)

@@ -22,10 +22,10 @@ func lastCallFor(t *testing.T, address string) *inPlace {
 	}
 	p.dir = dir
 	p.onClose(dir.Close)
-	if err := errors.Join(p.place.ChooseInitialised(t.Context(), dir, p.askWorkspace), p.connect()); err != nil {
+	if err := errors.Join(p.location.ChooseInitialised(t.Context(), dir, p.askWorkspace), p.connect()); err != nil {
 		t.Fatal(err)
 	}
-	p.place.Settings.Values["address"] = address
+	p.location.Settings.Values["address"] = address
 	p.prepareLastCall(t.Context())
 	return p
 }

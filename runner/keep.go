@@ -73,7 +73,7 @@ func (s *setup) choosePlanJSON() error {
 	if !s.canAttach() {
 		return failure.Usagef("--attach-plan-json writes Secrets of the Job: it needs --job-name, --job-uid and access to the cluster; elsewhere use --plan-json FILE")
 	}
-	ofJob := s.place.Cluster.Attachments(o.JobName, o.JobUID)
+	ofJob := s.location.Cluster.Attachments(o.JobName, o.JobUID)
 	s.request.PlanJSON = append(s.request.PlanJSON, operation.Attach(ofJob, attachment.PlanJSON(o.JobName), s.steps.Stop))
 	return nil
 }
@@ -84,7 +84,7 @@ func (s *setup) choosePlanJSON() error {
 func (s *setup) chooseBackup() error {
 	o := &s.options
 	editsState := s.request.Exec.Edits && !o.DryRun
-	hasBackup := s.request.Backup != nil || (o.BackedUp && !s.place.IsOwnBackend())
+	hasBackup := s.request.Backup != nil || (o.BackedUp && !s.location.IsOwnBackend())
 	if !editsState || hasBackup {
 		return nil
 	}
@@ -92,8 +92,8 @@ func (s *setup) chooseBackup() error {
 	case o.RescueDir != "":
 		s.request.Backup = operation.BackUpToFolder(o.RescueDir)
 	case s.canAttach():
-		s.request.Backup = operation.BackUpToJob(s.place.Cluster.Attachments(o.JobName, o.JobUID), o.JobName, s.steps.Stop)
-	case s.place.IsOwnBackend():
+		s.request.Backup = operation.BackUpToJob(s.location.Cluster.Attachments(o.JobName, o.JobUID), o.JobName, s.steps.Stop)
+	case s.location.IsOwnBackend():
 		return failure.Usagef("exec backs up the state before it edits it, and --backed-up does not count for the root's own backend: name a directory with --rescue-dir")
 	default:
 		return failure.Usagef("exec backs up the state before it edits it: name a directory for that with --rescue-dir, or add --backed-up if you have a backup")

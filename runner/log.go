@@ -31,15 +31,15 @@ func (s *setup) newConsole(o Options, host Host) *console.Console {
 // stack.
 func (s *setup) keepLog() {
 	o := &s.options
-	if s.tail == nil || s.keepsLog || s.place.Cluster == nil || !s.canKeep() || s.standalone.IsOthers {
+	if s.tail == nil || s.keepsLog || s.location.Cluster == nil || !s.canKeep() || s.standalone.IsOthers {
 		return
 	}
 	s.keepsLog = true
 	run := history.Run{UID: o.JobUID, Job: o.JobName, Op: o.Op}
-	if s.place.Stack != nil {
+	if s.location.Stack != nil {
 		run.UID = s.standalone.ID
 	}
-	save := s.place.Cluster.Log(run)
+	save := s.location.Cluster.Log(run)
 	finish := s.tail.Keep(save, logtail.Interval, func(err error) { s.steps.Console.Warn("the log could not be saved", "error", err) })
 	s.onClose(func() { finish(console.DrainTime(s.host.Stop)) })
 }

@@ -91,7 +91,7 @@ func (r *podRun) state(suffix, owner, resources string) {
 
 func (r *podRun) newSetup(host Host) *setup {
 	s := newSetup(r.t.Context(), r.options, host, r.process)
-	s.place.Stack = r.stack
+	s.location.Stack = r.stack
 	return s
 }
 

@@ -35,13 +35,13 @@ func TestFullQuotaCostsAnOldLogUnlessTheRunRestores(t *testing.T) {
 			}
 			s := r.newSetup(Host{})
 			t.Cleanup(s.close)
-			if err := s.place.ReadFlags(workdir.At(r.options.Workdir)); err != nil {
+			if err := s.location.ReadFlags(workdir.At(r.options.Workdir)); err != nil {
 				t.Fatal(err)
 			}
 			if err := s.connect(); err != nil {
 				t.Fatal(err)
 			}
-			if err := create(s.place.Cluster); (err == nil) != makesRoom || hasLog() == makesRoom {
+			if err := create(s.location.Cluster); (err == nil) != makesRoom || hasLog() == makesRoom {
 				t.Errorf("%s in the %s: the log is kept: %t: %v", what, op, hasLog(), err)
 			}
 		}

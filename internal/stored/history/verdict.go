@@ -68,7 +68,7 @@ func whereState(r *result.Result, message string) string {
 	case r.Partial && r.State.Saved == result.SavedLost:
 		return "the runner was killed while rescuing the state, which may be lost"
 	}
-	return strings.TrimSuffix(fmt.Sprintf("the state is in %s: %s", Place(r.State), message), ": ")
+	return strings.TrimSuffix(fmt.Sprintf("the state is in %s: %s", Location(r.State), message), ": ")
 }
 
 // unsavedCreates counts the unsaved changes that may have created an object, and returns the address of one. Updates
@@ -92,9 +92,9 @@ func unsavedCreates(u *result.Unsaved) (count int, example string) {
 	return count, example
 }
 
-// Place returns where an unsaved state is. A state reported as lost is in the working directory. If
+// Location returns where an unsaved state is. A state reported as lost is in the working directory. If
 // that is an emptyDir, the kubelet removes it as soon as the pod has ended.
-func Place(s *result.State) string {
+func Location(s *result.State) string {
 	if s.Saved == result.SavedLost {
 		return s.Where + " (deleted with the pod, unless it is on a volume)"
 	}

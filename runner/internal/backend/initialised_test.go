@@ -54,7 +54,7 @@ func TestEachStateHasOneName(t *testing.T) {
 			if err != nil {
 				t.Fatal(w, err)
 			}
-			got := choice.Place.Values["secret_suffix"]
+			got := choice.Beside.Values["secret_suffix"]
 			if other, isTaken := seen[got]; i == 0 && isTaken {
 				t.Errorf("%v has the name of %v", w, other)
 			} else if i > 0 && got != name {
@@ -79,7 +79,7 @@ func TestStatesThatHaveNoJournal(t *testing.T) {
 		{"kubernetes", beside, "KUBE_CONFIG_PATH=config KUBE_CTX=other", false},
 		{"kubernetes", beside, "KUBE_IN_CLUSTER_CONFIG=true KUBE_CTX=ignored", true},
 	} {
-		if choice, err := initialised(t, c.kind, c.config, c.environ); (err == nil) != c.isUsable || err == nil && choice.Place != nil {
+		if choice, err := initialised(t, c.kind, c.config, c.environ); (err == nil) != c.isUsable || err == nil && choice.Beside != nil {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}
@@ -98,8 +98,8 @@ func TestStoredNamesStay(t *testing.T) {
 		}
 		row := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		choice, err := initialised(t, row[1], row[2], strings.TrimPrefix(row[3], "-"))
-		if err != nil || choice.Place.Values["secret_suffix"] != row[0] {
-			t.Errorf("%s is now named %v: %v", row[0], choice.Place.Values["secret_suffix"], err)
+		if err != nil || choice.Beside.Values["secret_suffix"] != row[0] {
+			t.Errorf("%s is now named %v: %v", row[0], choice.Beside.Values["secret_suffix"], err)
 		}
 		delete(untested, row[1])
 	}

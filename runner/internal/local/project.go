@@ -46,10 +46,10 @@ func (p *Project) Claim(ctx context.Context, claimer workdir.Claimer, path strin
 
 // Leftovers returns what earlier runs have left, as a launcher would pass it to a Job: the ID of the stale lock to
 // release, and the places of unsaved states. The argument given is the ID from --force-unlock, or "".
-func (p *Project) Leftovers(ctx context.Context, server *Server, given string) (staleLock string, _ rescue.Places, _ error) {
+func (p *Project) Leftovers(ctx context.Context, server *Server, given string) (staleLock string, _ rescue.Storage, _ error) {
 	stale, states, err := p.Dirs.Leftovers(ctx, server)
 	if err != nil {
-		return given, rescue.Places{}, err
+		return given, rescue.Storage{}, err
 	}
 	staleLock = given
 	if stale != nil && given == "" {
@@ -60,7 +60,7 @@ func (p *Project) Leftovers(ctx context.Context, server *Server, given string) (
 	if inherited != "" && !slices.Contains(states, inherited) {
 		states = append(states, inherited)
 	}
-	return staleLock, rescue.Places{Lasting: true, Fault: server.Fault, Earlier: states, Handled: p.Results.Forget}, nil
+	return staleLock, rescue.Storage{Lasting: true, Fault: server.Fault, Earlier: states, Handled: p.Results.Forget}, nil
 }
 
 // Hints returns the advice that errors give in a local run. defaultResult is true if the run uses the default result

@@ -30,7 +30,7 @@ func (a *attempt) useParent(stored []object.Stored, madeEarlier func(at string) 
 	case a.inFlight() && isNew && !hasProvisioners:
 		a.end(madeAgain)
 	case !a.inFlight() && builtIn.ImportsByParent:
-		id := provider.InPlace(a.kind(), parent.Attributes.ID(), a.planned.Arguments())
+		id := provider.WithPlace(a.kind(), parent.Attributes.ID(), a.planned.Arguments())
 		a.useSearch(search.Answer{Candidates: []search.Candidate{{ImportID: id}}}, stored)
 	default:
 		return false

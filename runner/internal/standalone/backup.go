@@ -26,7 +26,7 @@ func (j *Job) backUpBefore(ctx context.Context) {
 	defer stopped()
 	ctx, cancel := context.WithTimeout(ctx, backupTime)
 	defer cancel()
-	found, err := j.place.Cluster.ReadState(ctx, j.place.Stack.Object)
+	found, err := j.location.Cluster.ReadState(ctx, j.location.Stack.Object)
 	if err == nil {
 		_, err = j.take(ctx, found)
 	}
@@ -45,12 +45,12 @@ func (j *Job) BackUp(ctx context.Context, op *operation.Operation, succeeded boo
 	}
 	ctx, cancel := timeout.Share(ctx, j.steps.Stop, backupTime, timeout.RequestShare)
 	defer cancel()
-	left, err := j.place.Cluster.ReadState(ctx, j.place.Stack.Object)
+	left, err := j.location.Cluster.ReadState(ctx, j.location.Stack.Object)
 	if err != nil {
 		j.warnOfBackup(err)
 		return
 	}
-	_, err = j.place.Cluster.Copies().AfterRun(ctx, left, copies.Run{Op: op.Op, Succeeded: succeeded}, func() error {
+	_, err = j.location.Cluster.Copies().AfterRun(ctx, left, copies.Run{Op: op.Op, Succeeded: succeeded}, func() error {
 		set, err := j.take(ctx, left)
 		hasDestroyedAll := op.Op == naming.Destroy && succeeded && !j.run.Scope.Targeted()
 		if err != nil || !hasDestroyedAll {
@@ -63,7 +63,7 @@ func (j *Job) BackUp(ctx context.Context, op *operation.Operation, succeeded boo
 
 // take makes a backup of a state. It does nothing if the state does not exist, or is in the root module's own backend.
 func (j *Job) take(ctx context.Context, from copies.State) (copies.Set, error) {
-	set, _, err := j.place.Cluster.Copies().Take(ctx, from)
+	set, _, err := j.location.Cluster.Copies().Take(ctx, from)
 	if errors.Is(err, state.NotFound) || errors.Is(err, state.Elsewhere) {
 		return set, nil
 	}
@@ -81,7 +81,7 @@ func (j *Job) markEmpty(ctx context.Context, left copies.State, set copies.Set, 
 	if err != nil || !isSameState || !plain.Empty {
 		return err
 	}
-	return j.place.Cluster.Copies().MarkEmpty(ctx, set)
+	return j.location.Cluster.Copies().MarkEmpty(ctx, set)
 }
 
 func (j *Job) warnOfBackup(err error) {
@@ -93,5 +93,5 @@ func (j *Job) warnOfBackup(err error) {
 func (j *Job) readLock(ctx context.Context, bound timeout.Bound) (lock.Lock, error) {
 	ctx, cancel := bound(ctx, j.steps.Stop)
 	defer cancel()
-	return j.place.Cluster.Lock(ctx)
+	return j.location.Cluster.Lock(ctx)
 }

@@ -129,7 +129,7 @@ func TestEncryptedBackupIsMarkedOnlyIfItIsSeenToBeEmpty(t *testing.T) {
 		s.putState(encrypted(2))
 		filetest.Put(t, filepath.Join(s.dir, "pulled"), row.pulled)
 		j.BackUp(t.Context(), op, !row.failed)
-		if sets, err := s.place.Cluster.Copies().List(t.Context(), s.place.Stack.Object); len(sets) != 1 || sets[0].Empty != row.want {
+		if sets, err := s.location.Cluster.Copies().List(t.Context(), s.location.Stack.Object); len(sets) != 1 || sets[0].Empty != row.want {
 			t.Errorf("%s: %+v, %v", name, sets, err)
 		}
 	}

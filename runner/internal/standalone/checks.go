@@ -15,17 +15,17 @@ import (
 // asChecked describes a run with --stack for package preflight.
 func (j *Job) asChecked() preflight.Run {
 	run := j.run.Run
-	run.Stack, run.OwnBackend = j.place.Stack.Object, j.place.IsOwnBackend()
+	run.Stack, run.OwnBackend = j.location.Stack.Object, j.location.IsOwnBackend()
 	return run
 }
 
 // checkStack applies the checks before a run with --stack.
 func (j *Job) checkStack(ctx context.Context) error {
-	if j.place.Stack == nil {
+	if j.location.Stack == nil {
 		return nil
 	}
-	if j.place.Cluster == nil {
-		return failure.Usagef("--stack: %w", j.place.NoAccess)
+	if j.location.Cluster == nil {
+		return failure.Usagef("--stack: %w", j.location.NoAccess)
 	}
 	j.checked = true
 	var isNew bool
@@ -33,10 +33,10 @@ func (j *Job) checkStack(ctx context.Context) error {
 	// The facts take many requests, each with a time limit of its own.
 	reading, cancel := j.steps.Stop.Context(ctx)
 	defer cancel()
-	err := j.place.Ask(ctx, "checking the stack", func(ctx context.Context) (err error) {
-		isNew, err = j.place.Cluster.CheckName(ctx, j.place.Stack)
+	err := j.location.Ask(ctx, "checking the stack", func(ctx context.Context) (err error) {
+		isNew, err = j.location.Cluster.CheckName(ctx, j.location.Stack)
 		if err == nil {
-			facts, err = j.place.Cluster.Facts(reading, j.asChecked())
+			facts, err = j.location.Cluster.Facts(reading, j.asChecked())
 		}
 		return err
 	})
@@ -52,21 +52,21 @@ func (j *Job) checkStack(ctx context.Context) error {
 	for _, w := range warnings {
 		j.steps.Console.Warn(w.Text)
 	}
-	if isNew && !j.place.IsOwnBackend() { // a root that keeps its own backend may have a state there
-		j.steps.Console.Info("the stack has no state yet, and starts with an empty one", "stack", j.place.Stack.Name)
+	if isNew && !j.location.IsOwnBackend() { // a root that keeps its own backend may have a state there
+		j.steps.Console.Info("the stack has no state yet, and starts with an empty one", "stack", j.location.Stack.Name)
 	}
 	if !facts.Unclaimed {
 		return nil
 	}
-	return j.place.Ask(ctx, "labelling the empty state that a reader has left", func(ctx context.Context) error {
-		return j.place.Cluster.Claim(ctx, j.place.Stack.Object)
+	return j.location.Ask(ctx, "labelling the empty state that a reader has left", func(ctx context.Context) error {
+		return j.location.Cluster.Claim(ctx, j.location.Stack.Object)
 	})
 }
 
 // Custodian returns the [operation.Custodian] that repeats the checks of a run with --stack, or nil without that flag.
 // They have to be repeated because a launcher does not wait for this run, and may have taken over the stack meanwhile.
 func (j *Job) Custodian() operation.Custodian {
-	if j.place.Stack == nil {
+	if j.location.Stack == nil {
 		return nil
 	}
 	return j
@@ -90,7 +90,7 @@ func (j *Job) Take(ctx context.Context) error {
 		return err
 	}
 	for _, root := range custody.Roots {
-		err := j.place.Ask(ctx, "deleting a recorded root", func(ctx context.Context) error { return j.place.Cluster.DropRoot(ctx, root.Name) })
+		err := j.location.Ask(ctx, "deleting a recorded root", func(ctx context.Context) error { return j.location.Cluster.DropRoot(ctx, root.Name) })
 		if err != nil {
 			return err
 		}
@@ -125,8 +125,8 @@ func (j *Job) judge(ctx context.Context, run preflight.Run) (_ preflight.Custody
 	if !run.Needs(preflight.LaunchersState) {
 		return facts.Custody, nil, nil
 	}
-	err = j.place.Ask(ctx, "checking the stack again", func(ctx context.Context) (err error) {
-		facts, err = j.place.Cluster.CustodyFacts(ctx, run)
+	err = j.location.Ask(ctx, "checking the stack again", func(ctx context.Context) (err error) {
+		facts, err = j.location.Cluster.CustodyFacts(ctx, run)
 		return err
 	})
 	if err == nil {
@@ -143,7 +143,7 @@ func (j *Job) refusedBy(f preflight.Finding) error {
 	case preflight.ControllersState:
 		return failure.Usagef("%s", f.Text)
 	case preflight.LaunchersState:
-		return failure.Usagef("%s, or, to run %s without the launcher, replace --stack with %s", f.Text, j.run.Op, j.place.Stack.Flags())
+		return failure.Usagef("%s, or, to run %s without the launcher, replace --stack with %s", f.Text, j.run.Op, j.location.Stack.Flags())
 	}
 	return &failure.Error{Kind: result.KindBlocked, Err: fmt.Errorf("nothing was changed, because %s", f.Text)}
 }

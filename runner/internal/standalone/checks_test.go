@@ -59,7 +59,7 @@ func TestRefusedRunChangesNothing(t *testing.T) {
 			s.Put("secrets", fakeapi.Object{Name: "other", Labels: naming.StateSelector("prod")})
 		}},
 		"unread":    {reason: result.ReasonRBAC, prepare: func(s stack) { s.Fail("GET secrets/"+naming.AppliedSecret(s.suffix), http.StatusForbidden) }},
-		"no access": {reason: result.ReasonUsage, prepare: func(s stack) { s.place.Cluster = nil }},
+		"no access": {reason: result.ReasonUsage, prepare: func(s stack) { s.location.Cluster = nil }},
 	} {
 		s := newStack(t)
 		row.prepare(s)

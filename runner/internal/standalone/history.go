@@ -36,7 +36,7 @@ func (j *Job) findOwner(ctx context.Context, pod string) metav1.OwnerReference {
 	}
 	ctx, cancel := timeout.BeforeStep(ctx, j.steps.Stop)
 	defer cancel()
-	owner, err := j.place.Cluster.JobOf(ctx, pod)
+	owner, err := j.location.Cluster.JobOf(ctx, pod)
 	if err != nil {
 		j.steps.Console.Warn("the run does not know its Job, and keeps no diff for captf plan show", "error", err)
 	}
@@ -74,7 +74,7 @@ func (j *Job) Record(res *result.Result) {
 func (j *Job) write(ctx context.Context, bound timeout.Bound, run history.Run) {
 	ctx, cancel := bound(ctx, j.steps.Stop)
 	defer cancel()
-	err := j.place.Cluster.Histories().Change(ctx, j.place.Stack.Object, func(h history.History) history.History {
+	err := j.location.Cluster.Histories().Change(ctx, j.location.Stack.Object, func(h history.History) history.History {
 		h = h.With(run)
 		return h.WithPods(j.otherPods(ctx, h))
 	})
@@ -91,7 +91,7 @@ func (j *Job) otherPods(ctx context.Context, h history.History) map[string]histo
 		if !r.RunsInPod() || r.UID == j.ID {
 			continue
 		}
-		found, err := j.place.Cluster.Pod(ctx, r.Plain.Pod)
+		found, err := j.location.Cluster.Pod(ctx, r.Plain.Pod)
 		if absent.Is(err) {
 			pods[r.Plain.Pod] = history.Pod{}
 		}

@@ -37,19 +37,19 @@ type Scan struct {
 	// First is the data of the first chunk. That of the others is not kept.
 	First []byte
 
-	place
+	location
 	chunks  []chunk  // in order, possibly with gaps
 	strays  []string // Secrets that the backend lists, but that are not named like chunks
 	readErr error    // the error of [state.Verify]
 }
 
-// place is where the backend looks for a state.
-type place struct {
+// location is where the backend looks for a state.
+type location struct {
 	namespace, suffix string
 	selector          map[string]string
 }
 
-func (p place) name(part int) string { return naming.StateSecret(p.suffix, part) }
+func (l location) name(part int) string { return naming.StateSecret(l.suffix, part) }
 
 type chunk struct {
 	part   int

@@ -37,7 +37,7 @@ func TestVerdict(t *testing.T) {
 		"torn":                {scan(2, gzip.ErrChecksum, full(0), short(1)), " and its chunks up to tfstate-default-x-part-1"},
 	}
 	for name, tt := range tests {
-		tt.scan.place = place{namespace: "n", suffix: "x"}
+		tt.scan.location = location{namespace: "n", suffix: "x"}
 		switch err := tt.scan.Verdict(); {
 		case tt.says == "" && err == nil:
 		case tt.says == "" || !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "Secret n/tfstate-default-x"+tt.says):
@@ -48,7 +48,7 @@ func TestVerdict(t *testing.T) {
 
 func TestVerdictOnLabels(t *testing.T) {
 	labels := map[string]string{"team": "a"}
-	s := Scan{place: place{"n", "x", labels}, Used: 2, chunks: []chunk{{filled: true, labels: labels}, {part: 1, filled: true}}}
+	s := Scan{location: location{"n", "x", labels}, Used: 2, chunks: []chunk{{filled: true, labels: labels}, {part: 1, filled: true}}}
 	if err := s.Verdict(); !errors.Is(err, ErrMislabelled) || !strings.Contains(err.Error(), "-part-1 has label team") {
 		t.Errorf("verdict %v, want that part 1 is mislabelled", err)
 	}

@@ -13,11 +13,11 @@ import (
 // It returns false if this account may not read the state, since a runtime with the same account could not use the
 // state either.
 func (b *Backend) IsSeenInUse(ctx context.Context) (bool, error) {
-	place, err := b.Place(ctx)
+	first, err := b.FirstSecret(ctx)
 	if failure.ReasonOf(err) == result.ReasonRBAC {
 		return false, nil
 	}
-	return place.Inhabited || place.pointer, err
+	return first.Inhabited || first.pointer, err
 }
 
 // WorkspaceIsInUse reports whether another workspace than default may have resources under the state's suffix.

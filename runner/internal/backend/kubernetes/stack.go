@@ -31,7 +31,7 @@ func (b *Backend) checkNamesakes(ctx context.Context, stack *backend.Stack, suff
 		return nil
 	}
 	other := suffixes[i]
-	own, err := b.Place(ctx)
+	own, err := b.FirstSecret(ctx)
 	if err != nil || own.Inhabited || own.pointer {
 		return err
 	}

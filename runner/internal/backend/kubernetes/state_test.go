@@ -27,7 +27,9 @@ func isAlive(*lock.Info) bool { return false }
 
 func withTornState(c cluster) { c.store(zipped(stateOf(1, "l", "id"))[:20]) }
 
-func withPointer(c cluster) { must(c.t, c.Point(c.t.Context(), Place{}, "s3", Tie{Location: "here"})) }
+func withPointer(c cluster) {
+	must(c.t, c.Point(c.t.Context(), FirstSecret{}, "s3", Tie{Location: "here"}))
+}
 
 // withUnlabelledState stores a state that lacks the labels of its stack.
 func withUnlabelledState(c cluster, file tfstate.File) {

@@ -20,7 +20,7 @@ var aws = Provider{
 	},
 	importID:  awsImportID,
 	likelyIDs: []string{"id", "name", "arn"},
-	inPlace: func(id string, configured Attributes) string {
+	withPlace: func(id string, configured Attributes) string {
 		return strings.TrimSuffix(id+"@"+configured["region"], "@")
 	},
 	names: map[string]string{"aws_key_pair": "key_name", "aws_s3_bucket": "bucket", "aws_s3_directory_bucket": "bucket"},

@@ -56,9 +56,9 @@ type Provider struct {
 	isMissing func(kind string, planned Attributes, message string) bool
 	// likelyIDs are the identifiers of a receipt that may be the import ID if none can be composed.
 	likelyIDs []string
-	// inPlace adds the resource's configured place, such as its region, to an import ID. The import would otherwise
+	// withPlace adds the resource's configured place, such as its region, to an import ID. The import would otherwise
 	// look only where the provider's configuration points.
-	inPlace func(id string, configured Attributes) string
+	withPlace func(id string, configured Attributes) string
 
 	tags   string   // the argument for tags, unless that is "tags"
 	places []string // the arguments within which a name is unique, apart from commonPlaces
@@ -147,10 +147,10 @@ func ImportID(kind string, a Attributes) string {
 	return ""
 }
 
-// InPlace adds to an import ID the place that these configured arguments name, if the provider needs that.
-func InPlace(kind, id string, configured Attributes) string {
-	if p := Of(kind); p.inPlace != nil {
-		return p.inPlace(id, configured)
+// WithPlace adds to an import ID the place that these configured arguments name, if the provider needs that.
+func WithPlace(kind, id string, configured Attributes) string {
+	if p := Of(kind); p.withPlace != nil {
+		return p.withPlace(id, configured)
 	}
 	return id
 }

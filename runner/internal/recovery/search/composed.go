@@ -17,7 +17,7 @@ func (composed) find(_ context.Context, _ *Search, creates []Create) (map[string
 	for _, c := range creates {
 		reported := maps.Clone(c.After)
 		reported["id"] = c.ID
-		derived, byID := c.inPlace(provider.ImportID(c.Type, c.After)), c.inPlace(cmp.Or(provider.ImportID(c.Type, reported), c.ID))
+		derived, byID := c.withPlace(provider.ImportID(c.Type, c.After)), c.withPlace(cmp.Or(provider.ImportID(c.Type, reported), c.ID))
 		switch {
 		case derived != "" && derived != c.ID: // the recovery has already tried c.ID
 			answers[c.Address] = Answer{Candidates: []Candidate{{ImportID: derived}}, Complete: true}
@@ -28,10 +28,10 @@ func (composed) find(_ context.Context, _ *Search, creates []Create) (map[string
 	return answers, nil
 }
 
-// inPlace adds the resource's configured place, such as its region, to an import ID, if the provider needs that.
-func (c Create) inPlace(id string) string {
+// withPlace adds the resource's configured place, such as its region, to an import ID, if the provider needs that.
+func (c Create) withPlace(id string) string {
 	if id == "" {
 		return ""
 	}
-	return provider.InPlace(c.Type, id, c.Arguments())
+	return provider.WithPlace(c.Type, id, c.Arguments())
 }

@@ -20,7 +20,7 @@ func (byName) find(_ context.Context, _ *Search, creates []Create) (map[string]A
 		if namespace := c.After["metadata.0.namespace"]; namespace != "" {
 			id = namespace + "/" + id
 		}
-		answers[c.Address] = Answer{Candidates: []Candidate{{ImportID: c.inPlace(id)}}, Complete: provider.ImportsByName(c.Type, c.Unknown)}
+		answers[c.Address] = Answer{Candidates: []Candidate{{ImportID: c.withPlace(id)}}, Complete: provider.ImportsByName(c.Type, c.Unknown)}
 	}
 	return answers, nil
 }

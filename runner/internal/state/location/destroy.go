@@ -1,4 +1,4 @@
-package place
+package location
 
 import (
 	"context"
@@ -11,21 +11,21 @@ import (
 // WarnOfEmptyDestroy warns if a destroy has found none of its real objects. It stays silent if an earlier destroy may
 // have deleted them: if the run was given a stale lock, or the history has an unfinished destroy. A history or a list
 // of backups that cannot be read counts as empty.
-func (p *Place) WarnOfEmptyDestroy(ctx context.Context, op *operation.Operation) {
+func (l *Location) WarnOfEmptyDestroy(ctx context.Context, op *operation.Operation) {
 	if !op.FoundNone || op.Locks.HasStale() {
 		return
 	}
 	backup := op.StateBefore
-	if p.Cluster != nil {
-		ctx, cancel := timeout.AfterStep(ctx, p.steps.Stop)
+	if l.Cluster != nil {
+		ctx, cancel := timeout.AfterStep(ctx, l.steps.Stop)
 		defer cancel()
-		past, _ := p.Cluster.Histories().Read(ctx, p.Suffix())
+		past, _ := l.Cluster.Histories().Read(ctx, l.Suffix())
 		if history.UnfinishedDestroy(past.Runs) != nil {
 			return
 		}
 		// The emptied state has not been backed up yet, so the newest backup is from before the destroy.
-		copies, _ := p.Cluster.Copies().ListBySuffix(ctx, p.Suffix())
-		if len(copies) > 0 && p.InSecrets() {
+		copies, _ := l.Cluster.Copies().ListBySuffix(ctx, l.Suffix())
+		if len(copies) > 0 && l.InSecrets() {
 			backup = copies[0].Name
 		}
 	}
@@ -33,5 +33,5 @@ func (p *Place) WarnOfEmptyDestroy(ctx context.Context, op *operation.Operation)
 	if backup != "" {
 		warning += ", and restore the backup " + backup
 	}
-	p.steps.Console.Warn(warning)
+	l.steps.Console.Warn(warning)
 }

@@ -1,4 +1,4 @@
-package place
+package location
 
 import (
 	"context"
@@ -20,57 +20,57 @@ import (
 // Track returns the tracker of the state's lock, and the tracker of the Lease that other pods see. They are the same
 // unless the root module keeps its own backend. The argument stale is the ID from --force-unlock, which always refers
 // to the Lease.
-func (p *Place) Track(stale string) (ofState, ofLease *locking.Tracker) {
-	if !p.IsOwnBackend() {
-		ofState = locking.New(p.Backend, p.steps, stale)
+func (l *Location) Track(stale string) (ofState, ofLease *locking.Tracker) {
+	if !l.IsOwnBackend() {
+		ofState = locking.New(l.Backend, l.steps, stale)
 		return ofState, ofState
 	}
-	ofState = locking.New(p.Backend, p.steps, "")
-	p.proxy = locking.NewProxy(p.Cluster, stale, ofState)
-	return ofState, p.proxy.OfLease
+	ofState = locking.New(l.Backend, l.steps, "")
+	l.proxy = locking.NewProxy(l.Cluster, stale, ofState)
+	return ofState, l.proxy.OfLease
 }
 
 // Init runs init, and confirms that it has opened the state that the run means.
-func (p *Place) Init(ctx context.Context, op *operation.Operation) error {
-	if p.IsOwnBackend() {
-		return p.initOwnBackend(ctx, op)
+func (l *Location) Init(ctx context.Context, op *operation.Operation) error {
+	if l.IsOwnBackend() {
+		return l.initOwnBackend(ctx, op)
 	}
-	return p.initAndConfirm(ctx, op)
+	return l.initAndConfirm(ctx, op)
 }
 
 // initAndConfirm runs init, and at once checks that it has configured the intended backend and workspace, before any
 // other command can use them. That cannot be checked earlier, because not all settings of a backend are known before
 // init.
-func (p *Place) initAndConfirm(ctx context.Context, op *operation.Operation) error {
+func (l *Location) initAndConfirm(ctx context.Context, op *operation.Operation) error {
 	err := op.Init(ctx)
 	if f, failed := errors.AsType[*failure.Error](err); failed && noSuchWorkspace().MatchString(f.Tail) {
 		err = backend.ErrNoWorkspace
 	}
 	if err == nil {
-		err = p.Settings.Confirm(p.from.Module, p.dir)
+		err = l.Settings.Confirm(l.from.Module, l.dir)
 	}
 	if errors.Is(err, backend.ErrNoWorkspace) {
-		return p.explainNoWorkspace(ctx, err)
+		return l.explainNoWorkspace(ctx, err)
 	}
 	if err != nil {
 		return err
 	}
-	return p.checkListedWorkspace(ctx)
+	return l.checkListedWorkspace(ctx)
 }
 
 // consulLockDelay is how long Consul lets nobody take a lock whose session has ended. The runtimes ask for this value.
 const consulLockDelay = 5 * time.Second
 
 // ForceUnlock releases the stale lock, if there is one.
-func (p *Place) ForceUnlock(ctx context.Context, op *operation.Operation) error {
+func (l *Location) ForceUnlock(ctx context.Context, op *operation.Operation) error {
 	unlock := op.Locks.ForceUnlock
-	if p.IsOwnBackend() {
-		unlock = p.proxy.ForceUnlock
+	if l.IsOwnBackend() {
+		unlock = l.proxy.ForceUnlock
 	}
 	err := unlock(ctx)
 	op.Recovery.TrustReleased(ctx)
-	if p.Settings.Kind == "consul" && op.Locks.ReleasedStale() != "" {
-		timeout.Pause(ctx, p.steps.Stop, consulLockDelay) // the next step notices a stop
+	if l.Settings.Kind == "consul" && op.Locks.ReleasedStale() != "" {
+		timeout.Pause(ctx, l.steps.Stop, consulLockDelay) // the next step notices a stop
 	}
 	return err
 }
@@ -78,13 +78,13 @@ func (p *Place) ForceUnlock(ctx context.Context, op *operation.Operation) error 
 // StartRelay starts the runner's own state server, through which an apply with checkpoints saves faster than through
 // the kubernetes backend. It does nothing unless the state is in Secrets and the apply has checkpoints. The caller has
 // to call stop.
-func (p *Place) StartRelay(ctx context.Context, op *operation.Operation) (stop func()) {
-	if !p.InSecrets() || !op.Recorder.HasCheckpointsIn(ctx, op.Checkpoints, p.Cluster) {
+func (l *Location) StartRelay(ctx context.Context, op *operation.Operation) (stop func()) {
+	if !l.InSecrets() || !op.Recorder.HasCheckpointsIn(ctx, op.Checkpoints, l.Cluster) {
 		return func() {}
 	}
-	started, err := relay.Listen(p.Cluster.Relayed(p.steps.CanChunk(ctx)), p.dir, p.steps)
+	started, err := relay.Listen(l.Cluster.Relayed(l.steps.CanChunk(ctx)), l.dir, l.steps)
 	if err != nil {
-		relay.WarnOfNone(p.steps, err)
+		relay.WarnOfNone(l.steps, err)
 		return func() {}
 	}
 	op.Relay = started
@@ -94,21 +94,21 @@ func (p *Place) StartRelay(ctx context.Context, op *operation.Operation) (stop f
 // Run runs the operation's commands. Afterwards it copies the outputs into a Secret for `captf output`, if the state is
 // in the root module's own backend. With evenEncrypted, it also does so for an encrypted state in Secrets. A plan and a
 // command that only reads copy nothing.
-func (p *Place) Run(ctx context.Context, op *operation.Operation, evenEncrypted bool) error {
+func (l *Location) Run(ctx context.Context, op *operation.Operation, evenEncrypted bool) error {
 	mayChangeOutputs := op.Op != naming.Plan && !op.OnlyReads()
 	switch {
-	case mayChangeOutputs && p.IsOwnBackend():
-		return p.runOnOwnBackend(ctx, op)
-	case mayChangeOutputs && p.InSecrets() && evenEncrypted:
-		return outputs.OfEncrypted(ctx, op, p.Cluster)
+	case mayChangeOutputs && l.IsOwnBackend():
+		return l.runOnOwnBackend(ctx, op)
+	case mayChangeOutputs && l.InSecrets() && evenEncrypted:
+		return outputs.OfEncrypted(ctx, op, l.Cluster)
 	}
 	return op.Run(ctx)
 }
 
 // Leave releases the Lease that a run on its root's own backend holds.
-func (p *Place) Leave(ctx context.Context) {
-	if p.IsOwnBackend() {
-		p.proxy.Leave(ctx)
+func (l *Location) Leave(ctx context.Context) {
+	if l.IsOwnBackend() {
+		l.proxy.Leave(ctx)
 	}
 }
 
@@ -116,16 +116,16 @@ var encryptionBlock = lazyregexp.New(`\bencryption\s*\{|"encryption"\s*:`)
 
 // CheckPlainText returns an error if the state is or may be encrypted. For a state in the root module's own backend, it
 // can only look for encryption settings in the configuration and the environment.
-func (p *Place) CheckPlainText(ctx context.Context, root *input.Root) error {
-	if p.IsOwnBackend() {
-		if input.Getenv(p.steps.Runtime.Env.Vars, "TF_ENCRYPTION") != "" || root.Mentions(encryptionBlock()) {
+func (l *Location) CheckPlainText(ctx context.Context, root *input.Root) error {
+	if l.IsOwnBackend() {
+		if input.Getenv(l.steps.Runtime.Env.Vars, "TF_ENCRYPTION") != "" || root.Mentions(encryptionBlock()) {
 			return errors.New("the state may be encrypted")
 		}
 		return nil
 	}
-	ctx, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
+	ctx, cancel := timeout.BeforeStep(ctx, l.steps.Stop)
 	defer cancel()
-	encrypted, err := p.Cluster.Encrypted(ctx)
+	encrypted, err := l.Cluster.Encrypted(ctx)
 	if encrypted != nil {
 		return errors.New("the state is encrypted")
 	}

@@ -1,4 +1,4 @@
-package place
+package location
 
 import (
 	"context"
@@ -39,7 +39,7 @@ import (
 // run is an apply on the state ns/s. Its runtime is a script, which notes its commands.
 type run struct {
 	*fakeapi.Server
-	*Place
+	*Location
 	t     *testing.T
 	top   string
 	log   *strings.Builder
@@ -64,7 +64,7 @@ func runOn(t *testing.T, server *fakeapi.Server) *run {
 	steps := &step.Runner{Console: con, Stop: stop, Report: report.New(result.Result{}, con, stop), Budget: &timeout.LockBudget{OnUse: func(time.Duration) {}}}
 	r.write("kubeconfig", fmt.Sprintf(`{"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}], "clusters": [{"name": "c", "cluster": {"server": %q}}]}`, r.URL))
 	config := []string{"secret_suffix=s", "config_path=" + filepath.Join(r.top, "kubeconfig")}
-	r.Place = New(Run{Op: naming.Apply, BackendConfig: config}, backend.Sources{PodNamespace: "ns"}, steps)
+	r.Location = New(Run{Op: naming.Apply, BackendConfig: config}, backend.Sources{PodNamespace: "ns"}, steps)
 	return r
 }
 

@@ -1,4 +1,4 @@
-package place
+package location
 
 import (
 	"cmp"
@@ -31,9 +31,9 @@ type selection struct {
 // CheckMounted looks at the user's original root module, in the folder origin, for signs that Terraform, run there
 // directly, would use another state. It returns an error if the last init there had other backend settings. It also
 // notes a selected workspace, for later checks.
-func (p *Place) CheckMounted(origin string) error {
-	data := cmp.Or(p.getenv("TF_DATA_DIR"), ".terraform")
-	found := selection{workspace: p.getenv("TF_WORKSPACE"), by: "TF_WORKSPACE", root: origin}
+func (l *Location) CheckMounted(origin string) error {
+	data := cmp.Or(l.getenv("TF_DATA_DIR"), ".terraform")
+	found := selection{workspace: l.getenv("TF_WORKSPACE"), by: "TF_WORKSPACE", root: origin}
 	if found.workspace == "" {
 		found.by = filepath.Join(data, "environment")
 	}
@@ -41,13 +41,13 @@ func (p *Place) CheckMounted(origin string) error {
 		data = filepath.Join(origin, data)
 	}
 	found.workspace = cmp.Or(found.workspace, barestate.SelectedIn(data), backend.DefaultWorkspace)
-	if found.workspace != backend.DefaultWorkspace && p.from.Workspace == "" {
-		p.selection = found
+	if found.workspace != backend.DefaultWorkspace && l.from.Workspace == "" {
+		l.selection = found
 	}
-	if data == p.dir.Data() { // this directory only has what the runner's own last init recorded
+	if data == l.dir.Data() { // this directory only has what the runner's own last init recorded
 		return nil
 	}
-	return p.from.CheckInitialised(p.Settings, data)
+	return l.from.CheckInitialised(l.Settings, data)
 }
 
 // refusal returns the error for a selected workspace that has a state in this type of backend.
@@ -64,14 +64,14 @@ func (w selection) refusal(kind string) error {
 
 // CheckWorkspaceInSecrets returns an error if the user has selected another workspace than the run would use, and that
 // workspace has a state in Secrets. Call it before init, which would leave an empty state behind.
-func (p *Place) CheckWorkspaceInSecrets(ctx context.Context) error {
-	if !p.InSecrets() || p.selection.workspace == "" {
+func (l *Location) CheckWorkspaceInSecrets(ctx context.Context) error {
+	if !l.InSecrets() || l.selection.workspace == "" {
 		return nil
 	}
-	return p.Ask(ctx, "looking for the selected workspace", func(ctx context.Context) error {
-		inUse, err := p.Cluster.WorkspaceIsInUse(ctx, p.selection.workspace)
+	return l.Ask(ctx, "looking for the selected workspace", func(ctx context.Context) error {
+		inUse, err := l.Cluster.WorkspaceIsInUse(ctx, l.selection.workspace)
 		if inUse {
-			return p.selection.refusal(p.Settings.Kind)
+			return l.selection.refusal(l.Settings.Kind)
 		}
 		return err
 	})
@@ -79,13 +79,13 @@ func (p *Place) CheckWorkspaceInSecrets(ctx context.Context) error {
 
 // checkListedWorkspace returns an error if the user has selected another workspace than the run would use, and
 // `workspace list` shows that it exists. It is for the backends whose workspaces the runner cannot read itself.
-func (p *Place) checkListedWorkspace(ctx context.Context) error {
-	hasNoWorkspaces := p.Settings.Kind == "http"
-	if p.selection.workspace == "" || p.InSecrets() || hasNoWorkspaces {
+func (l *Location) checkListedWorkspace(ctx context.Context) error {
+	hasNoWorkspaces := l.Settings.Kind == "http"
+	if l.selection.workspace == "" || l.InSecrets() || hasNoWorkspaces {
 		return nil
 	}
 	var listed []byte
-	err := p.steps.Read(ctx, step.Reading{Name: step.WorkspaceList, Args: []string{"workspace", "list"}}, func(out io.Reader) (err error) {
+	err := l.steps.Read(ctx, step.Reading{Name: step.WorkspaceList, Args: []string{"workspace", "list"}}, func(out io.Reader) (err error) {
 		listed, err = io.ReadAll(out)
 		return err
 	})
@@ -93,14 +93,14 @@ func (p *Place) checkListedWorkspace(ctx context.Context) error {
 		return err
 	}
 	exists := slices.ContainsFunc(strings.Split(string(listed), "\n"), func(line string) bool {
-		return strings.TrimSpace(strings.TrimPrefix(line, "* ")) == p.selection.workspace
+		return strings.TrimSpace(strings.TrimPrefix(line, "* ")) == l.selection.workspace
 	})
 	// By default, local workspaces are stored inside the root module's folder, and the run's copy lacks them.
-	if !exists && p.Settings.Kind == "local" {
-		exists, err = barestate.HoldsResources(barestate.OfWorkspace(p.selection.root, p.selection.workspace))
+	if !exists && l.Settings.Kind == "local" {
+		exists, err = barestate.HoldsResources(barestate.OfWorkspace(l.selection.root, l.selection.workspace))
 	}
 	if exists {
-		return p.selection.refusal(p.Settings.Kind)
+		return l.selection.refusal(l.Settings.Kind)
 	}
 	return err
 }
@@ -109,29 +109,29 @@ func (p *Place) checkListedWorkspace(ctx context.Context) error {
 // configuration uses terraform.workspace. The run uses the workspace default, so without the guard it would replace the
 // resources that are named after the selected workspace, for example in a state that was moved from there. Call it
 // after init, which installs the modules.
-func (p *Place) GuardWorkspaceName(op *operation.Operation) {
-	if p.selection.workspace == "" || op.Op != naming.Apply || !op.Root.Mentions(usage.WorkspaceName()) {
+func (l *Location) GuardWorkspaceName(op *operation.Operation) {
+	if l.selection.workspace == "" || op.Op != naming.Apply || !op.Root.Mentions(usage.WorkspaceName()) {
 		return
 	}
 	op.Approval.GuardDeletes = true
 	op.Approval.WhyGuarded = fmt.Sprintf("%s selects the workspace %q, but terraform.workspace is default, so this apply stops if it would delete or replace a resource: "+
-		"use a variable in place of terraform.workspace, or give --workspace=default if that name is right", p.selection.by, p.selection.workspace)
-	p.steps.Console.Warn(op.Approval.WhyGuarded)
+		"use a variable in place of terraform.workspace, or give --workspace=default if that name is right", l.selection.by, l.selection.workspace)
+	l.steps.Console.Warn(op.Approval.WhyGuarded)
 }
 
 // noSuchWorkspace is how init fails for a workspace that does not exist, unless the backend has only one.
 var noSuchWorkspace = lazyregexp.New(`Currently\s+selected\s+workspace\s+\S+\s+does\s+not\s+exist`)
 
 // explainNoWorkspace adds advice on what to do to the error of a run whose workspace does not exist.
-func (p *Place) explainNoWorkspace(ctx context.Context, missing error) error {
-	name := cmp.Or(p.Settings.Workspace, backend.DefaultWorkspace)
+func (l *Location) explainNoWorkspace(ctx context.Context, missing error) error {
+	name := cmp.Or(l.Settings.Workspace, backend.DefaultWorkspace)
 	missing = fmt.Errorf("--workspace %s: %w", name, missing)
-	if p.IsOwnBackend() {
-		found, err := p.readFirstSecret(ctx, p.Cluster)
+	if l.IsOwnBackend() {
+		found, err := l.readFirstSecret(ctx, l.Cluster)
 		if err != nil {
 			return err
 		}
-		if err := p.Cluster.CheckNeverPointed(found, p.location(), missing); err != nil {
+		if err := l.Cluster.CheckNeverPointed(found, l.fingerprint(), missing); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-package place
+package location
 
 import (
 	"context"
@@ -20,27 +20,27 @@ const networkWait = time.Minute
 // AwaitNetwork waits until the pod gets any answer from the API server. It is called before a root module is fetched
 // from git, and again if only the root module says where the state is. Under docker it tries once, because no sidecar
 // is going to start.
-func (p *Place) AwaitNetwork(ctx context.Context) error {
-	if (!p.run.InPod && !p.UnderDocker) || p.run.DryRun {
+func (l *Location) AwaitNetwork(ctx context.Context) error {
+	if (!l.run.InPod && !l.UnderDocker) || l.run.DryRun {
 		return nil
 	}
-	cluster, err := kubernetes.Open(p.Settings, p.dir.Root)
+	cluster, err := kubernetes.Open(l.Settings, l.dir.Root)
 	if err != nil {
 		return nil // the state is elsewhere, or Connect reports the error
 	}
 	end := time.Now().Add(networkWait)
 	for first := true; ; first = false {
-		asking, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
+		asking, cancel := timeout.BeforeStep(ctx, l.steps.Stop)
 		_, err := cluster.Holder(asking)
 		cancel()
-		if err != nil && p.steps.Stop.Cause() != nil { // an interrupted request says nothing about the network
+		if err != nil && l.steps.Stop.Cause() != nil { // an interrupted request says nothing about the network
 			break
 		}
 		unanswered, ok := errors.AsType[*url.Error](err)
 		if !ok {
 			return nil
 		}
-		if p.UnderDocker {
+		if l.UnderDocker {
 			return failure.New(failure.Request("", unanswered.Err).Reason, "", fmt.Errorf("the container does not reach the API server: %w", unanswered.Err))
 		}
 		f := failure.Request("", fmt.Errorf("the pod does not reach the API server: %w", unanswered.Err))
@@ -48,43 +48,43 @@ func (p *Place) AwaitNetwork(ctx context.Context) error {
 			return f
 		}
 		if first {
-			p.steps.Console.Info("waiting for the pod's network", "limit", networkWait, "error", unanswered.Err)
+			l.steps.Console.Info("waiting for the pod's network", "limit", networkWait, "error", unanswered.Err)
 		}
-		if !timeout.Pause(ctx, p.steps.Stop, time.Second) {
+		if !timeout.Pause(ctx, l.steps.Stop, time.Second) {
 			break
 		}
 	}
-	return failure.Interrupted(p.steps.Stop, "", "waiting for the pod's network")
+	return failure.Interrupted(l.steps.Stop, "", "waiting for the pod's network")
 }
 
 // Ask calls the function ask, which makes requests to the cluster. After a temporary error it calls the function again,
 // up to [Run.InitRetries] times. The argument doing describes the requests, for the error of a run that is stopped
 // meanwhile.
-func (p *Place) Ask(ctx context.Context, doing string, ask func(context.Context) error) error {
+func (l *Location) Ask(ctx context.Context, doing string, ask func(context.Context) error) error {
 	for retries := 0; ; retries++ {
-		asking, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
+		asking, cancel := timeout.BeforeStep(ctx, l.steps.Stop)
 		err := ask(asking)
 		cancel()
 		if err == nil {
 			return nil
 		}
 		f := failure.Request("", err)
-		mayPass := f.Reason == result.ReasonBackend && retries < p.run.InitRetries
-		if !mayPass && p.steps.Stop.Cause() == nil {
+		mayPass := f.Reason == result.ReasonBackend && retries < l.run.InitRetries
+		if !mayPass && l.steps.Stop.Cause() == nil {
 			return f
 		}
-		if !timeout.Pause(ctx, p.steps.Stop, time.Second) {
-			return failure.Interrupted(p.steps.Stop, "", doing)
+		if !timeout.Pause(ctx, l.steps.Stop, time.Second) {
+			return failure.Interrupted(l.steps.Stop, "", doing)
 		}
 	}
 }
 
-// AskEarly is like [Place.Ask], for use before [Place.Connect]. It opens a client of its own for the function ask. It
+// AskEarly is like [Location.Ask], for use before [Location.Connect]. It opens a client of its own for the function ask. It
 // does nothing in a dry run, or if the settings known so far lead to no cluster.
-func (p *Place) AskEarly(ctx context.Context, doing string, ask func(context.Context, *kubernetes.Backend) error) error {
-	cluster, err := kubernetes.Open(p.Settings, p.dir.Root)
-	if err != nil || p.run.DryRun {
+func (l *Location) AskEarly(ctx context.Context, doing string, ask func(context.Context, *kubernetes.Backend) error) error {
+	cluster, err := kubernetes.Open(l.Settings, l.dir.Root)
+	if err != nil || l.run.DryRun {
 		return nil // Connect reports the error
 	}
-	return p.Ask(ctx, doing, func(ctx context.Context) error { return ask(ctx, cluster) })
+	return l.Ask(ctx, doing, func(ctx context.Context) error { return ask(ctx, cluster) })
 }

@@ -1,4 +1,4 @@
-package place
+package location
 
 import (
 	"context"
@@ -20,28 +20,28 @@ import (
 //
 // A plan and a command that only reads record no location. Nor does a drift check or a refresh, if no location is
 // recorded yet and the state has no resources. An apply or a destroy records it only once nothing can refuse its plan.
-func (p *Place) initOwnBackend(ctx context.Context, op *operation.Operation) error {
+func (l *Location) initOwnBackend(ctx context.Context, op *operation.Operation) error {
 	// Check before taking over the Lease. If the state is in Secrets after all, a stale Lease may be all that protects
 	// it.
-	if _, err := p.checkPointer(ctx, kubernetes.Tie{}); err != nil {
+	if _, err := l.checkPointer(ctx, kubernetes.Tie{}); err != nil {
 		return err
 	}
-	if err := p.proxy.Enter(ctx); err != nil {
+	if err := l.proxy.Enter(ctx); err != nil {
 		return err
 	}
-	if err := p.initAndConfirm(ctx, op); err != nil {
+	if err := l.initAndConfirm(ctx, op); err != nil {
 		return err
 	}
-	found, err := p.checkPointer(ctx, p.wanted())
+	found, err := l.checkPointer(ctx, l.wanted())
 	if err == nil && !found.IsTied() {
-		err = p.checkUnshared(ctx)
+		err = l.checkUnshared(ctx)
 	}
 	if err != nil || op.Op == naming.Plan || op.OnlyReads() {
 		return err
 	}
 	if op.Op == naming.Apply || op.Op == naming.Destroy {
 		op.StateMayBeForeign = !found.Tie().Applied
-		op.BeforeChange = func(ctx context.Context) error { return p.tie(ctx, op.Op == naming.Apply) }
+		op.BeforeChange = func(ctx context.Context) error { return l.tie(ctx, op.Op == naming.Apply) }
 		return nil
 	}
 	createsNothing := op.Op == naming.Drift || op.Op == naming.Refresh
@@ -51,96 +51,96 @@ func (p *Place) initOwnBackend(ctx context.Context, op *operation.Operation) err
 			return err
 		}
 		if len(state.Instances) == 0 {
-			p.steps.Console.Warn("the state has no resources: if this root has been applied before, check --workspace and --backend-config before you apply")
+			l.steps.Console.Warn("the state has no resources: if this root has been applied before, check --workspace and --backend-config before you apply")
 			return nil
 		}
 	}
-	return p.tie(ctx, false)
+	return l.tie(ctx, false)
 }
 
 // wanted returns the state that init has opened.
-func (p *Place) wanted() kubernetes.Tie {
-	return kubernetes.Tie{Location: p.location(), Server: p.Settings.Server(p.dir.Configured(), p.steps.Getenv)}
+func (l *Location) wanted() kubernetes.Tie {
+	return kubernetes.Tie{Location: l.fingerprint(), Server: l.Settings.Server(l.dir.Configured(), l.steps.Getenv)}
 }
 
 // tie records that the stack uses the state that init has opened. applies is true if an apply is about to begin.
-func (p *Place) tie(ctx context.Context, applies bool) error {
-	wanted := p.wanted()
-	found, err := p.checkPointer(ctx, wanted)
+func (l *Location) tie(ctx context.Context, applies bool) error {
+	wanted := l.wanted()
+	found, err := l.checkPointer(ctx, wanted)
 	if err != nil {
 		return err
 	}
 	wanted.Applied = applies || found.Tie().Applied
 	if found.IsTied() {
-		return p.point(ctx, found, wanted)
+		return l.point(ctx, found, wanted)
 	}
-	if err := p.point(ctx, found, wanted); err != nil {
+	if err := l.point(ctx, found, wanted); err != nil {
 		return err
 	}
 	// Two stacks may have got here at once. Each looks after its own write, so at least one sees the other.
-	shared := p.checkUnshared(ctx)
+	shared := l.checkUnshared(ctx)
 	if shared == nil {
 		return nil
 	}
-	if err := p.untie(ctx); err != nil {
-		p.steps.Console.Warn("the stack stays tied to that state, until captf state forget frees it", "error", err)
+	if err := l.untie(ctx); err != nil {
+		l.steps.Console.Warn("the stack stays tied to that state, until captf state forget frees it", "error", err)
 	}
 	return shared
 }
 
 // untie lets later runs use any state.
-func (p *Place) untie(ctx context.Context) error {
-	found, err := p.checkPointer(ctx, p.wanted())
+func (l *Location) untie(ctx context.Context) error {
+	found, err := l.checkPointer(ctx, l.wanted())
 	if err != nil || !found.IsTied() {
 		return err
 	}
-	return p.point(ctx, found, kubernetes.Tie{})
+	return l.point(ctx, found, kubernetes.Tie{})
 }
 
-func (p *Place) checkUnshared(ctx context.Context) error {
-	ctx, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
+func (l *Location) checkUnshared(ctx context.Context) error {
+	ctx, cancel := timeout.BeforeStep(ctx, l.steps.Stop)
 	defer cancel()
-	return clusterFailure(p.Cluster.CheckUnshared(ctx, p.Settings.Kind, p.wanted()), p.steps.Stop)
+	return clusterFailure(l.Cluster.CheckUnshared(ctx, l.Settings.Kind, l.wanted()), l.steps.Stop)
 }
 
 // runOnOwnBackend runs the operation on a state in the root module's own backend, and copies its outputs. After a
 // complete destroy it clears the location in the pointer Secret, so that the stack may use another state from then on.
-func (p *Place) runOnOwnBackend(ctx context.Context, op *operation.Operation) error {
-	if err := outputs.OfOwnBackend(ctx, op, p.Cluster); err != nil {
+func (l *Location) runOnOwnBackend(ctx context.Context, op *operation.Operation) error {
+	if err := outputs.OfOwnBackend(ctx, op, l.Cluster); err != nil {
 		return err
 	}
-	hasDestroyedAll := op.Op == naming.Destroy && len(p.steps.Args.Targets) == 0 && len(op.Recovery.Unknown()) == 0
+	hasDestroyedAll := op.Op == naming.Destroy && len(l.steps.Args.Targets) == 0 && len(op.Recovery.Unknown()) == 0
 	if !hasDestroyedAll {
 		return nil
 	}
-	if err := p.untie(ctx); err != nil {
-		p.steps.Console.Warn("the stack stays tied to its empty state, until another destroy frees it", "error", err)
+	if err := l.untie(ctx); err != nil {
+		l.steps.Console.Warn("the stack stays tied to its empty state, until another destroy frees it", "error", err)
 	}
 	return nil
 }
 
 // point writes the stack's pointer Secret.
-func (p *Place) point(ctx context.Context, found kubernetes.Place, tie kubernetes.Tie) error {
-	ctx, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
+func (l *Location) point(ctx context.Context, found kubernetes.FirstSecret, tie kubernetes.Tie) error {
+	ctx, cancel := timeout.BeforeStep(ctx, l.steps.Stop)
 	defer cancel()
-	return clusterFailure(p.Cluster.Point(ctx, found, p.Settings.Kind, tie), p.steps.Stop)
+	return clusterFailure(l.Cluster.Point(ctx, found, l.Settings.Kind, tie), l.steps.Stop)
 }
 
 // checkPointer reads the stack's first Secret, and returns an error if it shows that the stack's state is somewhere
 // other than wanted, which is zero before init.
-func (p *Place) checkPointer(ctx context.Context, wanted kubernetes.Tie) (kubernetes.Place, error) {
-	found, err := p.readFirstSecret(ctx, p.Cluster)
+func (l *Location) checkPointer(ctx context.Context, wanted kubernetes.Tie) (kubernetes.FirstSecret, error) {
+	found, err := l.readFirstSecret(ctx, l.Cluster)
 	if err != nil {
 		return found, err
 	}
-	return found, p.Cluster.CheckOwn(found, p.Settings.Kind, wanted)
+	return found, l.Cluster.CheckOwn(found, l.Settings.Kind, wanted)
 }
 
-func (p *Place) readFirstSecret(ctx context.Context, cluster *kubernetes.Backend) (kubernetes.Place, error) {
-	ctx, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
+func (l *Location) readFirstSecret(ctx context.Context, cluster *kubernetes.Backend) (kubernetes.FirstSecret, error) {
+	ctx, cancel := timeout.BeforeStep(ctx, l.steps.Stop)
 	defer cancel()
-	found, err := cluster.Place(ctx)
-	return found, clusterFailure(err, p.steps.Stop)
+	found, err := cluster.FirstSecret(ctx)
+	return found, clusterFailure(err, l.steps.Stop)
 }
 
 func clusterFailure(err error, stop *runtime.Stop) error {
