@@ -157,8 +157,8 @@ func namedIn(file *stackfile.File, use stackfile.Use, parsed *pflag.FlagSet) (*s
 		return first, nil
 	}
 	second := stackOf(file, parsed.Arg(1))
-	if first != nil && second != nil && placeOf(first) != placeOf(second) {
-		return nil, cmdline.Usagef("%s has %s and %s in different places: pull one of the states into a file first", file.Path, first.Name, second.Name)
+	if first != nil && second != nil && kubeTargetOf(first) != kubeTargetOf(second) {
+		return nil, cmdline.Usagef("%s has %s and %s in different contexts or namespaces: pull one of the states into a file first", file.Path, first.Name, second.Name)
 	}
 	return cmp.Or(first, second), nil
 }
@@ -182,7 +182,9 @@ func stackOf(file *stackfile.File, arg string) *stackfile.Stack {
 	return nil
 }
 
-// place is where a stack is. An empty field leaves the choice to the kubeconfig.
-type place struct{ context, namespace string }
+// kubeTarget is the context and the namespace of a stack. An empty field leaves the choice to the kubeconfig.
+type kubeTarget struct{ context, namespace string }
 
-func placeOf(s *stackfile.Stack) place { return place{s.Value("context"), s.Value("namespace")} }
+func kubeTargetOf(s *stackfile.Stack) kubeTarget {
+	return kubeTarget{s.Value("context"), s.Value("namespace")}
+}

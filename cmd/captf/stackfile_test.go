@@ -68,10 +68,10 @@ func supply(line string) (added, notes string) {
 func TestEachCommandTakesItsKeysFromTheStackFile(t *testing.T) {
 	inRepository(t, twoStacks)
 	const (
-		place    = "--context=prod --namespace=infra-prod"
-		root     = "--image=example.com/tofu:1 --file=infra --var=team=a "
-		inputs   = root + place + " --var-file=envs/prod.tfvars --env-from-secret=aws-prod"
-		recorded = place + " --env-from-secret=aws-prod"
+		kubeTarget = "--context=prod --namespace=infra-prod"
+		root       = "--image=example.com/tofu:1 --file=infra --var=team=a "
+		inputs     = root + kubeTarget + " --var-file=envs/prod.tfvars --env-from-secret=aws-prod"
+		recorded   = kubeTarget + " --env-from-secret=aws-prod"
 	)
 	job, _ := naming.JobName(naming.Object{Kind: naming.Cluster, Namespace: "infra-prod", Name: "prod"}, naming.Apply, 1, "", "")
 	for line, want := range map[string]string{
@@ -83,22 +83,22 @@ func TestEachCommandTakesItsKeysFromTheStackFile(t *testing.T) {
 		"launch plan prod --destroy":        recorded + " --deadline=3h",
 		"launch destroy prod":               recorded + " --require-approval=true --deadline=3h",
 		"launch drift prod":                 recorded + " --deadline=3h",
-		"launch recover prod":               place + " --deadline=3h",
+		"launch recover prod":               kubeTarget + " --deadline=3h",
 		"launch exec prod -- state list":    recorded + " --deadline=3h",
 		"launch exec stage -f infra -- a":   "--image=example.com/tofu:1 --var=team=a --namespace=infra-stage --var-file=envs/stage.tfvars",
 		"launch apply no":                   "--image=example.com/tofu:1 --root=/src",
 		"launch apply 1.10 -n any":          strings.TrimSpace(root),
-		"launch attach " + job:              place,
-		"launch cancel prod":                place,
-		"status prod":                       place,
+		"launch attach " + job:              kubeTarget,
+		"launch cancel prod":                kubeTarget,
+		"status prod":                       kubeTarget,
 		"status prod -n other":              "--context=prod",
-		"logs prod 1a2b":                    place,
-		"output prod":                       place,
-		"doctor prod":                       place,
-		"debug prod":                        place,
-		"plan show prod":                    place,
-		"state pull prod@3":                 place,
-		"state diff old.tfstate prod":       place,
+		"logs prod 1a2b":                    kubeTarget,
+		"output prod":                       kubeTarget,
+		"doctor prod":                       kubeTarget,
+		"debug prod":                        kubeTarget,
+		"plan show prod":                    kubeTarget,
+		"state pull prod@3":                 kubeTarget,
+		"state diff old.tfstate prod":       kubeTarget,
 		"state forget prod -n infra-prod":   "--context=prod",
 		"status old":                        "",
 		"launch destroy old -n infra":       "",
@@ -117,7 +117,7 @@ func TestEachCommandTakesItsKeysFromTheStackFile(t *testing.T) {
 		"launch apply prod -f envs":         "error: captf.yaml:3: prod has file: infra, but the command has --file envs",
 		"launch apply prod --root /src":     "error: captf.yaml:3: prod has file: infra, but the command has --root /src",
 		"state purge prod -n other":         "error: captf.yaml:11:",
-		"state diff stage prod":             "error: captf.yaml has stage and prod in different places",
+		"state diff stage prod":             "error: captf.yaml has stage and prod in different contexts or namespaces",
 	} {
 		got, notes := supply(line)
 		if got != want && !(strings.HasPrefix(want, "error") && strings.HasPrefix(got, want)) {
@@ -258,7 +258,7 @@ func TestNoteNamesWhatTheStackFileHasChosen(t *testing.T) {
 	}
 }
 
-func TestStackThatWasRemovedFromTheFileIsInItsDefaultPlace(t *testing.T) {
+func TestStackThatWasRemovedFromTheFileIsHasTheDefaultTarget(t *testing.T) {
 	inRepository(t, "defaults: {context: prod, namespace: infra, deadline: 3h}\nstacks: {prod}")
 	for line, want := range map[string]string{"launch destroy old": "--context=prod --namespace=infra", "launch destroy old -n other": "--context=prod"} {
 		if got, notes := supply(line); got != want || !strings.Contains(notes, `captf.yaml has no stack "old"`) {

@@ -49,7 +49,7 @@ func (a *app) newStacksCommand() *cobra.Command {
 }
 
 // statusOfFile prints the status of each stack of a file, and then of the live stacks in its namespaces that it does not
-// list. A place that cannot be read fails the command, but hides no other.
+// list. A target that cannot be read fails the command, but hides no other.
 func (a *app) statusOfFile(ctx context.Context, file *stackfile.File, out *output) error {
 	a.note("using " + file.Path)
 	a.file, a.typed = file, a.programs().captf
@@ -82,23 +82,23 @@ type site struct {
 	names []string
 }
 
-// sitesOf returns the namespaces of a file's stacks, and the one that its defaults name. Two places of the file may be
-// the same site, since the kubeconfig fills in what a place leaves out.
+// sitesOf returns the namespaces of a file's stacks, and the one that its defaults name. Two targets of the file may be
+// the same site, since the kubeconfig fills in what a target leaves out.
 func (a *app) sitesOf(file *stackfile.File) (sites []*site, failures []error) {
-	var places []place
-	names := map[place][]string{}
+	var targets []kubeTarget
+	names := map[kubeTarget][]string{}
 	for _, s := range file.Stacks {
-		at := placeOf(&s)
+		at := kubeTargetOf(&s)
 		if names[at] == nil {
-			places = append(places, at)
+			targets = append(targets, at)
 		}
 		names[at] = append(names[at], s.Name)
 	}
-	if at := placeOf(&file.Unlisted); at.namespace != "" && names[at] == nil {
-		places = append(places, at)
+	if at := kubeTargetOf(&file.Unlisted); at.namespace != "" && names[at] == nil {
+		targets = append(targets, at)
 	}
 	byAddress := map[string]*site{}
-	for _, at := range places {
+	for _, at := range targets {
 		cl, err := a.connectTo(at)
 		if err != nil {
 			failures = append(failures, fmt.Errorf("%s: %w", cmp.Or(strings.Join(names[at], ", "), "defaults"), err))
@@ -114,7 +114,7 @@ func (a *app) sitesOf(file *stackfile.File) (sites []*site, failures []error) {
 	return sites, failures
 }
 
-func (a *app) connectTo(at place) (*cluster, error) {
+func (a *app) connectTo(at kubeTarget) (*cluster, error) {
 	flags, there := *a.flags, *a
 	flags.overrides.CurrentContext = cmp.Or(flags.overrides.CurrentContext, at.context)
 	flags.overrides.Context.Namespace = at.namespace

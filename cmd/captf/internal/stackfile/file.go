@@ -29,7 +29,7 @@ const maxSize = 1 << 20
 type File struct {
 	Path   string // relative to the current folder
 	Stacks []Stack
-	// Unlisted stands for any other stack, such as one that was removed from the file. It has only the default place.
+	// Unlisted stands for any other stack, such as one that was removed from the file. It has only the default context and namespace.
 	Unlisted Stack
 
 	// These are absolute, and have no symbolic links.

@@ -103,14 +103,14 @@ func (s *Stack) Chosen(c Command, key string) string {
 	return c.value(key)
 }
 
-// Contradiction returns an error if the command line names another place or root module than the file does.
+// Contradiction returns an error if the command line names another context, namespace or root module than the file does.
 func (s *Stack) Contradiction(c Command) error {
 	for _, e := range s.settings {
 		given := e.key
 		if roles[e.key] == source {
 			given = c.namedSource()
 		}
-		if roles[e.key] != place && roles[e.key] != source || !c.Given.Changed(given) {
+		if roles[e.key] != kubeTarget && roles[e.key] != source || !c.Given.Changed(given) {
 			continue
 		}
 		if given != e.key || !s.file.isSame(e.key, e.values[0], c.value(given)) {

@@ -16,8 +16,8 @@ const (
 	// An access key decides what a Job runs with. A recovery takes it from the record: a pipeline starts one before any
 	// review, and it writes the state.
 	access
-	// A place says where the stack is.
-	place
+	// A kubeTarget names the context or the namespace of the stack.
+	kubeTarget
 	// A source names the root module. A stack has only one.
 	source
 	// An input belongs with the root module. A command that repeats the last apply takes it from the record instead.
@@ -28,7 +28,7 @@ const (
 
 // The keys that a file may have. Each is the long name of a flag, which alone defines its values and their meaning.
 var roles = map[string]role{
-	"context": place, "namespace": place,
+	"context": kubeTarget, "namespace": kubeTarget,
 
 	"file": source, "root": source, "module": source,
 

@@ -61,7 +61,7 @@ func (p parser) parse(text []byte) error {
 	for i, s := range p.Stacks {
 		p.Stacks[i].settings = inherit(s.settings, defaults)
 	}
-	p.Unlisted = Stack{file: p.File, settings: slices.DeleteFunc(defaults, func(e entry) bool { return roles[e.key] != place })}
+	p.Unlisted = Stack{file: p.File, settings: slices.DeleteFunc(defaults, func(e entry) bool { return roles[e.key] != kubeTarget })}
 	return err
 }
 
