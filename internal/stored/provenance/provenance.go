@@ -1,5 +1,5 @@
 // Package provenance has the rule that keeps an apply without an approval from destroying resources because its inputs
-// come from the wrong place, such as an old checkout or another environment's variables. It makes no requests.
+// be the wrong ones, such as an old checkout or another environment's variables. It makes no requests.
 //
 // The launcher records the [Source] of each apply, and [Compare] gives the next one a [Doubt]. The runner then lets the
 // plan decide, with [Doubt.Stop].
@@ -22,8 +22,8 @@ type Source struct {
 	// Ancestors has the beginnings of the commits before Commit, newest first. A clone that was not pulled lacks Commit,
 	// so only this list shows that it is behind.
 	Ancestors []string `json:"ancestors,omitempty"`
-	// Place identifies a root module that has no Commit: a folder on one machine, a git URL, or a path in an image.
-	Place string `json:"place,omitempty"`
+	// Identity names a root module that has no Commit: a folder on one machine, a git URL, or a path in an image.
+	Identity string `json:"place,omitempty"`
 	// Files has the files of --var-file.
 	Files []File `json:"files,omitempty"`
 }

@@ -83,7 +83,7 @@ func (f Facts) hasSameInputs() bool {
 func (f Facts) compareRoots() Doubt {
 	last, now := f.Last, f.Now
 	switch {
-	case now.Commit == "" && now.Place != "" && now.Place == last.Place:
+	case now.Commit == "" && now.Identity != "" && now.Identity == last.Identity:
 		return Doubt{}
 	case now.Commit == "" || last.Commit == "":
 		return Doubt{Unproven: "nothing shows that this root follows that of the last apply"}

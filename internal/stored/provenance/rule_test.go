@@ -19,8 +19,8 @@ func TestRule(t *testing.T) {
 	at := func(commit string, k Kinship, ancestors ...string) func(*Facts) {
 		return func(f *Facts) { f.Now.Commit, f.Kinship, f.Now.Ancestors = commit, k, ancestors }
 	}
-	places := func(last, now string) func(*Facts) {
-		return func(f *Facts) { f.Last.Commit, f.Now.Commit, f.Last.Place, f.Now.Place = "", "", last, now }
+	identities := func(last, now string) func(*Facts) {
+		return func(f *Facts) { f.Last.Commit, f.Now.Commit, f.Last.Identity, f.Now.Identity = "", "", last, now }
 	}
 	const edit = "the import of job j"
 	for name, tt := range map[string]struct {
@@ -37,9 +37,9 @@ func TestRule(t *testing.T) {
 		"an ancestor":                      {at("c0", Behind), ifAnyGoes, "c0, an ancestor of the applied commit c2"},
 		"a clone that was not pulled":      {at("c1", Unknown), ifAnyGoes, "c1, an ancestor"},
 		"another or a renamed folder":      {func(f *Facts) { f.Now.Folder = "terraform" }, ifAllGo, `"terraform", and the last apply had "infra"`},
-		"the same place without git":       {places("a", "a"), never, ""},
-		"another place without git":        {places("a", "b"), ifAllGo, "nothing shows"},
-		"a copy without git":               {func(f *Facts) { f.Now.Commit, f.Now.Place = "", "a" }, ifAllGo, "nothing shows"},
+		"the same identity without git":    {identities("a", "a"), never, ""},
+		"another identity without git":     {identities("a", "b"), ifAllGo, "nothing shows"},
+		"a copy without git":               {func(f *Facts) { f.Now.Commit, f.Now.Identity = "", "a" }, ifAllGo, "nothing shows"},
 		"no record":                        {func(f *Facts) { f.Last = Inputs{} }, ifAllGo, "nothing shows"},
 		"an edited file":                   {gives("1", prod), never, ""},
 		"an added file":                    {gives("1", prod, file("more.tfvars", "size")), never, ""},

@@ -58,11 +58,11 @@ func (in inputs) sourceFacts(last *launch.Record, repeats bool) provenance.Facts
 	if last != nil {
 		before, source := recorded(last), provenance.Decode(last.Provenance)
 		if last.Provenance == "" && last.Folder == "" { // the record of a controller, or of an older launcher
-			source.Place = before.place()
+			source.Identity = before.rootIdentity()
 		}
 		f.Last, f.Modules, f.Edit = before.withValues(source), last.Modules, last.Edit
 	}
-	source := provenance.Source{Place: in.place(), Files: in.variableSources}
+	source := provenance.Source{Identity: in.rootIdentity(), Files: in.variableSources}
 	if u := in.folder; u != nil {
 		source.Folder, source.Commit, source.Changed = u.location, u.checkout.commit, u.checkout.changed
 		if source.Commit != "" {
@@ -82,8 +82,8 @@ func (in inputs) sourceFacts(last *launch.Record, repeats bool) provenance.Facts
 	return f
 }
 
-// place returns [provenance.Source.Place]. It leaves out the version of the root module: a ref, a tag or a digest.
-func (in inputs) place() string {
+// rootIdentity returns [provenance.Source.Identity]. It leaves out the version of the root module: a ref, a tag or a digest.
+func (in inputs) rootIdentity() string {
 	var parts []string
 	switch {
 	case in.folder != nil && in.folder.checkout.commit != "":

@@ -115,5 +115,5 @@ func (in inputs) hasRootOf(r launch.Record) bool {
 	if in.folder != nil || r.Folder != "" {
 		return in.folder != nil && r.Folder != "" && sameFolder(in.Folder, r.Folder)
 	}
-	return in.place() == inputs{Image: r.Image, Root: r.Root, Module: r.Module}.place()
+	return in.rootIdentity() == inputs{Image: r.Image, Root: r.Root, Module: r.Module}.rootIdentity()
 }
