@@ -133,7 +133,7 @@ func TestUpdateInDoubtIsNamedUntilItIsDismissed(t *testing.T) {
 	c.Put(t, statetest.Gzip([]byte(document(7))))
 	putJob(t, c, naming.Apply, 1, batchv1.JobComplete)
 	var record approval.Ledger
-	record.NoteDoubt("vm.a", approval.Unchecked)
+	record.NoteConcern("vm.a", approval.Unchecked)
 	meta := metav1.ObjectMeta{Name: approval.SecretName(c.Suffix), Labels: map[string]string{approval.CutOffLabel: c.Suffix}}
 	_, err := c.Secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: meta, Data: map[string][]byte{approval.DataKey: record.Stored()}}, metav1.CreateOptions{})
 	check(t, err)

@@ -52,8 +52,8 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 	if err != nil {
 		return v, failure.New(result.ReasonConfig, step.Plan, fmt.Errorf("hash of the plan: %w", err))
 	}
-	if saved.doubt.Why != "" {
-		v.content = o.hasher().Doubted(v.content)
+	if saved.suspicion.Why != "" {
+		v.content = o.hasher().Suspected(v.content)
 	}
 	hash, err := o.currentHash(ctx, saved, v.content)
 	if err != nil {

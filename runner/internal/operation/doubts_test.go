@@ -106,7 +106,7 @@ func TestFailureThatAnUnbegunUpdateMayCorrectIsNoDoubt(t *testing.T) {
 
 func TestReadyStatusSettlesNoUnsentSecret(t *testing.T) {
 	s := newStack(t, "aws")
-	s.editRecord(func(r *approval.Ledger) { r.NoteDoubt(database, approval.Unchecked) })
+	s.editRecord(func(r *approval.Ledger) { r.NoteConcern(database, approval.Unchecked) })
 	s.apply(0, doubting, database)
 	s.wantOnRecord(database)
 }

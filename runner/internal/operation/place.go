@@ -33,9 +33,9 @@ type placeCheck struct {
 	configured placement.Configured
 	// read has the addresses that the latest plan or apply has refreshed.
 	read map[string]bool
-	// hasPassed is true once a plan has given no reason for doubt, or somebody has approved the plan with its doubt.
+	// hasPassed is true once a plan has given no reason for suspicion, or somebody has approved the plan with its suspicion.
 	hasPassed bool
-	// hasMany is true if that plan had so many objects that their loss would be a reason for doubt.
+	// hasMany is true if that plan had so many objects that their loss would be a reason for suspicion.
 	hasMany       bool
 	askedForPlan  bool // the run has set plansFirst
 	splitsDestroy bool // see [Operation.destroyAfterVerdict]
@@ -117,7 +117,7 @@ func mayOpenTunnel(source string) bool {
 	return !provider.ShowsPlace(source) && name != "helm" && name != "http" && !isLogical(name+"_")
 }
 
-// checkPlace makes a plan only to judge it, and returns an error if there is doubt.
+// checkPlace makes a plan only to judge it, and returns an error if there is suspicion.
 func (o *Operation) checkPlace(ctx context.Context) error {
 	defer os.Remove(o.placePlan())
 	if err := o.planForPlace(ctx); err != nil {
@@ -135,44 +135,44 @@ func (o *Operation) planForPlace(ctx context.Context) error {
 	return err
 }
 
-// passPlace returns an error unless the plan in this file gives no reason for doubt.
+// passPlace returns an error unless the plan in this file gives no reason for suspicion.
 func (o *Operation) passPlace(ctx context.Context, file string) error {
-	doubt, err := o.judgePlace(ctx, file)
-	if err == nil && doubt.Why != "" {
-		return o.wrongPlace(doubt)
+	suspicion, err := o.judgePlace(ctx, file)
+	if err == nil && suspicion.Why != "" {
+		return o.wrongPlace(suspicion)
 	}
 	return err
 }
 
 // judgePlace gives the verdict on the plan in this file, which the latest plan command has saved.
-func (o *Operation) judgePlace(ctx context.Context, file string) (doubt placement.Doubt, err error) {
+func (o *Operation) judgePlace(ctx context.Context, file string) (suspicion placement.Suspicion, err error) {
 	if !o.guardsPlace() {
-		return doubt, nil
+		return suspicion, nil
 	}
 	o.sayUnshownPlaces()
 	f := placement.Facts{Recorded: o.place.before.Places, Seen: o.Recorder.Places.Places(), CountsLosses: o.countsLosses()}
 	if strayed := o.place.before.Strayed; strayed != "" {
-		doubt.Why = "an earlier apply may have saved the state of the wrong place (" + strayed + ")"
+		suspicion.Why = "an earlier apply may have saved the state of the wrong place (" + strayed + ")"
 	} else if f.CountsLosses || f.Recorded.HaveMoved(f.Seen) { // otherwise no object can matter
 		f.Objects, err = o.refreshedObjects(ctx, file)
-		doubt = placement.Judge(f)
+		suspicion = placement.Judge(f)
 	}
-	o.place.hasPassed, o.place.hasMany = err == nil && doubt.Why == "", len(f.Objects) >= placement.MinLost
-	return doubt, err
+	o.place.hasPassed, o.place.hasMany = err == nil && suspicion.Why == "", len(f.Objects) >= placement.MinLost
+	return suspicion, err
 }
 
-// wrongPlace returns the failure of a run that stops because of a doubt.
-func (o *Operation) wrongPlace(doubt placement.Doubt) *failure.Error {
+// wrongPlace returns the failure of a run that stops because of a suspicion.
+func (o *Operation) wrongPlace(suspicion placement.Suspicion) *failure.Error {
 	remedy := "correct the login"
 	if o.place.before.Strayed != "" {
 		remedy += " and restore the state from before it"
 	}
 	// The addresses come last, because a result cuts off a long text.
-	text := fmt.Sprintf("nothing was changed, because %s: %s, or, if all is as intended, %s", doubt.Why, remedy, o.toAcceptPlace())
-	return failure.New(result.ReasonWrongPlace, step.Plan, errors.New(withStake(text, doubt)))
+	text := fmt.Sprintf("nothing was changed, because %s: %s, or, if all is as intended, %s", suspicion.Why, remedy, o.toAcceptPlace())
+	return failure.New(result.ReasonWrongPlace, step.Plan, errors.New(withStake(text, suspicion)))
 }
 
-// toAcceptPlace says how a person makes a run go on in spite of a doubt.
+// toAcceptPlace says how a person makes a run go on in spite of a suspicion.
 func (o *Operation) toAcceptPlace() string {
 	if o.OffersNextPlan { // CAPTF offers no approval for a destroy, or for the apply of a machine
 		return fmt.Sprintf("delete the record of the old place, which is %s", o.Resumption.Record)
@@ -180,27 +180,27 @@ func (o *Operation) toAcceptPlace() string {
 	return "approve a plan of the apply or the destroy (with --approve or --expect-plan; in a Workspace, with review: All or deletionPolicy: Review)"
 }
 
-func withStake(text string, doubt placement.Doubt) string {
-	if len(doubt.Objects) == 0 {
+func withStake(text string, suspicion placement.Suspicion) string {
+	if len(suspicion.Objects) == 0 {
 		return text
 	}
-	return text + "; at stake: " + firstOf(doubt.Objects)
+	return text + "; at stake: " + firstOf(suspicion.Objects)
 }
 
-// refuseDoubted returns the failure for a saved plan with a doubt, unless somebody has seen the doubt, or is going to.
-func (o *Operation) refuseDoubted(saved savedPlan, v verdict) *failure.Error {
-	// The rest of a plan that was approved without a doubt looks the same in any place, if only deletes are left.
+// refuseSuspected returns the failure for a saved plan with a suspicion, unless somebody has seen the suspicion, or is going to.
+func (o *Operation) refuseSuspected(saved savedPlan, v verdict) *failure.Error {
+	// The rest of a plan that was approved without a suspicion looks the same in any place, if only deletes are left.
 	isApproved := v.coverage == wholePlan || v.coverage == restOfPlan && o.Resumption.UnfinishedWith(v.content) != ""
-	if saved.doubt.Why == "" || isApproved || o.Op == naming.Plan || o.Approval.Await > 0 {
+	if saved.suspicion.Why == "" || isApproved || o.Op == naming.Plan || o.Approval.Await > 0 {
 		return nil
 	}
-	return o.wrongPlace(saved.doubt)
+	return o.wrongPlace(saved.suspicion)
 }
 
-// doubtNote returns what a reviewer has to know of a doubt. It goes before the diff.
-func doubtNote(doubt placement.Doubt) string {
-	if doubt.Why == "" {
+// suspicionNote returns what a reviewer has to know of a suspicion. It goes before the diff.
+func suspicionNote(suspicion placement.Suspicion) string {
+	if suspicion.Why == "" {
 		return ""
 	}
-	return withStake("Check the login before you approve, because "+doubt.Why, doubt) + ".\n\n"
+	return withStake("Check the login before you approve, because "+suspicion.Why, suspicion) + ".\n\n"
 }

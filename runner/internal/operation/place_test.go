@@ -181,7 +181,7 @@ func TestLateHaltAtANewAddressIsNoFailure(t *testing.T) {
 	}
 }
 
-func TestRestoreEndsTheDoubtAboutALateApply(t *testing.T) {
+func TestRestoreEndsTheSuspicionAboutALateApply(t *testing.T) {
 	s := newPlacedStack(t, "home")
 	s.editRecord(func(r *approval.Ledger) { r.Whereabouts.Strayed = "somewhere" })
 	s.run(naming.Restore, 0)
@@ -239,7 +239,7 @@ func TestRetryOfAnUpdateLooksOnlyInTheRightPlace(t *testing.T) {
 }
 
 // Only the runtime can read these plans, and it shows none of the ConfigMaps.
-func TestApprovalCoversAMoveOnlyIfItsPlanHadTheDoubt(t *testing.T) {
+func TestApprovalCoversAMoveOnlyIfItsPlanHadTheSuspicion(t *testing.T) {
 	inBubble(t, "", func(t *testing.T) {
 		s := newPlacedStack(t, "home")
 		s.Pending = []string{dependent}

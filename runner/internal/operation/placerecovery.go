@@ -51,12 +51,12 @@ func (g recoveryGuard) CheckCreates(ctx context.Context, creates []placement.Cre
 	if err != nil && g.Steps.Stop.Cause() != nil { // after any other error, the plan just proves nothing
 		return err
 	}
-	doubt := placement.JudgeCreates(creates, seen(), objects)
-	if doubt.Why == "" {
+	suspicion := placement.JudgeCreates(creates, seen(), objects)
+	if suspicion.Why == "" {
 		return nil
 	}
-	text := fmt.Sprintf("the recovery has stopped, because %s: correct the login, or, if all is as intended, import or dismiss its creates with `%s`", doubt.Why, g.Recovery.Command())
-	return failure.New(result.ReasonWrongPlace, step.Recover, errors.New(withStake(text, doubt)))
+	text := fmt.Sprintf("the recovery has stopped, because %s: correct the login, or, if all is as intended, import or dismiss its creates with `%s`", suspicion.Why, g.Recovery.Command())
+	return failure.New(result.ReasonWrongPlace, step.Recover, errors.New(withStake(text, suspicion)))
 }
 
 // checkLook is called after each plan that looks at the objects of interrupted updates and deletes. A run with a new

@@ -111,19 +111,19 @@ func (o *Operation) judgeApplied(ctx context.Context, out step.Outcome, err erro
 	for at := range o.place.read {
 		applied.Read[at] = out.Output.Drifted[at] != ""
 	}
-	doubt := placement.JudgeApplied(applied)
+	suspicion := placement.JudgeApplied(applied)
 	switch {
-	case doubt.Why == "" && !hasBegun(out):
+	case suspicion.Why == "" && !hasBegun(out):
 		return errHalted
-	case doubt.Why == "":
+	case suspicion.Why == "":
 		o.recordPlaces(ctx, err == nil)
 		return err
 	}
 	record := o.Resumption.Whereabouts()
-	record.Strayed = doubt.Why
+	record.Strayed = suspicion.Why
 	o.Resumption.NoteWhereabouts(ctx, record)
 	text := withStake(fmt.Sprintf("%s, and this apply could not be stopped in time: correct the login, restore the state from before it, "+
-		"and delete what it has created, or, if all is as intended, %s", doubt.Why, o.toAcceptPlace()), doubt)
+		"and delete what it has created, or, if all is as intended, %s", suspicion.Why, o.toAcceptPlace()), suspicion)
 	if err != nil && out.Class != "" && out.Class != runtime.FailureProvider { // an unsaved state matters more
 		o.Steps.Console.Warn(text)
 		return err

@@ -6,21 +6,21 @@ import (
 	"slices"
 )
 
-// MinLost is how many objects of a provider configuration have to be lost, before that alone is a reason for doubt.
+// MinLost is how many objects of a provider configuration have to be lost, before that alone is a reason for suspicion.
 const MinLost = 3
 
-// Doubt says why a run seems to be in the wrong place. It is zero if the run may go on.
-type Doubt struct {
+// Suspicion says why a run seems to be in the wrong place. It is zero if the run may go on.
+type Suspicion struct {
 	Why     string   // a clause that names both places, if they are known
 	Objects []string // the addresses of the objects that may be elsewhere
 }
 
-// Count returns how many objects may be elsewhere. It is 0 only if there is no doubt.
-func (d Doubt) Count() int {
-	if d.Why == "" {
+// Count returns how many objects may be elsewhere. It is 0 only if there is no suspicion.
+func (s Suspicion) Count() int {
+	if s.Why == "" {
 		return 0
 	}
-	return max(len(d.Objects), 1)
+	return max(len(s.Objects), 1)
 }
 
 // Facts is what [Judge] goes by.
@@ -28,42 +28,42 @@ type Facts struct {
 	// Recorded has the places of the last apply, and Seen those of this run's plan.
 	Recorded, Seen Places
 	Objects        []Object
-	// CountsLosses is true if the loss of all objects is a reason for doubt, unless the run is known to be in the recorded
+	// CountsLosses is true if the loss of all objects is a reason for suspicion, unless the run is known to be in the recorded
 	// place. It must be false for an apply, whose job it is to repair a stack that somebody has wiped.
 	CountsLosses bool
 }
 
 // Judge gives the verdict on a plan. Each provider configuration is judged by its own objects.
-func Judge(f Facts) (d Doubt) {
+func Judge(f Facts) (s Suspicion) {
 	for _, c := range byConfiguration(f.Objects) {
 		own := f.judge(c)
-		if d.Why == "" {
-			d.Why = own.Why
+		if s.Why == "" {
+			s.Why = own.Why
 		}
-		d.Objects = append(d.Objects, own.Objects...)
+		s.Objects = append(s.Objects, own.Objects...)
 	}
-	return d
+	return s
 }
 
-func (f Facts) judge(c configuration) Doubt {
+func (f Facts) judge(c configuration) Suspicion {
 	if c.isProven() || c.isHosted() {
-		return Doubt{}
+		return Suspicion{}
 	}
 	lost := c.addresses(Object.isLost)
 	misses := fmt.Sprintf("the provider %s misses %d of its %d objects", c.provider(), len(lost), len(c))
 	for _, m := range f.Recorded.moves(f.Seen, kindsOf(c.provider())) {
 		if len(lost) > 0 {
-			return Doubt{m.String() + " in the last apply, and " + misses, lost}
+			return Suspicion{m.String() + " in the last apply, and " + misses, lost}
 		}
 		// These providers find an object where its stored ID says, and would create the next one in the new place.
 		if left := c.addresses(func(o Object) bool { return o.isIn(m.gone) }); len(left) > 0 && isInIDs(m.kind) {
-			return Doubt{m.String() + " in the last apply, and the state has objects there", left}
+			return Suspicion{m.String() + " in the last apply, and the state has objects there", left}
 		}
 	}
 	if f.CountsLosses && len(lost) == len(c) && len(lost) >= MinLost && !f.Recorded.areAllIn(f.Seen, c.provider()) {
-		return Doubt{misses + ", and nothing shows that it works where the last apply did", lost}
+		return Suspicion{misses + ", and nothing shows that it works where the last apply did", lost}
 	}
-	return Doubt{}
+	return Suspicion{}
 }
 
 // isInIDs reports whether a kind of place is that of the login, and objects name it. Google's log names only the
@@ -79,16 +79,16 @@ type Applied struct {
 }
 
 // JudgeApplied gives the verdict on such an apply. The UIDs from before it are gone, so any change may be another UID.
-func JudgeApplied(a Applied) Doubt {
+func JudgeApplied(a Applied) Suspicion {
 	for _, m := range a.Recorded.moves(a.Seen, kinds) {
 		objects := slices.DeleteFunc(slices.Sorted(maps.Keys(a.Read)), func(at string) bool {
 			return !slices.Contains(kindsOf(providerOf(at)), m.kind) || !a.Read[at] && !isInIDs(m.kind)
 		})
 		if len(objects) > 0 {
-			return Doubt{m.String() + " in the last apply", objects}
+			return Suspicion{m.String() + " in the last apply", objects}
 		}
 	}
-	return Doubt{}
+	return Suspicion{}
 }
 
 // Create is a create that an earlier run has not finished, and on which a recovery is about to decide.
@@ -108,8 +108,8 @@ func (c Create) IsUnseen(seen Places) bool {
 }
 
 // JudgeCreates gives the verdict on a recovery. In another place it would take a create for absent, or a stranger's
-// object for that of the create. The argument objects may be nil, which only leads to more doubt.
-func JudgeCreates(creates []Create, seen Places, objects []Object) (d Doubt) {
+// object for that of the create. The argument objects may be nil, which only leads to more suspicion.
+func JudgeCreates(creates []Create, seen Places, objects []Object) (s Suspicion) {
 	proven := len(slices.DeleteFunc(byConfiguration(objects), func(c configuration) bool { return !c.isProven() }))
 	if slices.ContainsFunc(creates, func(c Create) bool { return c.IsProven && providerOf(c.Address) == "kubernetes" }) {
 		proven = max(proven, 1)
@@ -121,8 +121,8 @@ func JudgeCreates(creates []Create, seen Places, objects []Object) (d Doubt) {
 		hasOnlyNewAddress := provider == "kubernetes" && proven >= len(c.Places[Server])
 		isHosted := slices.ContainsFunc(c.Settings, func(at string) bool { return isHost(at, provider) })
 		if len(moves) > 0 && !c.IsProven && !hasOnlyNewAddress && !isHosted {
-			d = Doubt{moves[0].String() + " in the interrupted run", append(d.Objects, c.Address)}
+			s = Suspicion{moves[0].String() + " in the interrupted run", append(s.Objects, c.Address)}
 		}
 	}
-	return d
+	return s
 }

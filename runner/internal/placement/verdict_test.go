@@ -120,11 +120,11 @@ func TestJudge(t *testing.T) {
 		"the targets were deleted by hand":   {Facts{nil, nil, files(missing, missing, missing, skipped), destroy}, "", 0},
 		"an empty state":                     {Facts{a, b, nil, destroy}, "", 0},
 	} {
-		wantDoubt(t, name, Judge(row.facts), row.why, row.count)
+		wantSuspicion(t, name, Judge(row.facts), row.why, row.count)
 	}
 }
 
-func wantDoubt(t *testing.T, name string, got Doubt, why string, count int) {
+func wantSuspicion(t *testing.T, name string, got Suspicion, why string, count int) {
 	t.Helper()
 	if !strings.Contains(got.Why, why) || got.Count() != count {
 		t.Errorf("%s: got %+v, want %q for %d objects", name, got, why, count)
@@ -145,7 +145,7 @@ func TestJudgeApplied(t *testing.T) {
 		"the root has replaced it": {Applied{a, servers("a", "b"), map[string]bool{configMap: true}}, "", 0},
 		"an empty state":           {Applied{a, b, nil}, "", 0},
 	} {
-		wantDoubt(t, name, JudgeApplied(row.applied), row.why, row.count)
+		wantSuspicion(t, name, JudgeApplied(row.applied), row.why, row.count)
 	}
 }
 
@@ -174,7 +174,7 @@ func TestJudgeCreates(t *testing.T) {
 		"a receipt has the UID":         {[]Create{inA, proven}, b, nil, "", 0},
 		"the root manages that cluster": {[]Create{hosted}, b, nil, "", 0},
 	} {
-		wantDoubt(t, name, JudgeCreates(row.creates, row.seen, row.objects), row.why, row.count)
+		wantSuspicion(t, name, JudgeCreates(row.creates, row.seen, row.objects), row.why, row.count)
 	}
 }
 

@@ -29,7 +29,7 @@ func TestWhichRunABusyObjectHoldsUp(t *testing.T) {
 		"the plan deletes it": {func(w *world) { w.cutOff(); w.plans(tfjson.ActionDelete) }, ending{warns: true}},
 		"the approval has ended": {func(w *world) {
 			w.ExpectPlan = "p3:1"
-			w.edit(func(r *approval.Ledger) { r.Use(w.ExpectPlan); r.NoteDoubt(w.at, approval.Unready) })
+			w.edit(func(r *approval.Ledger) { r.Use(w.ExpectPlan); r.NoteConcern(w.at, approval.Unready) })
 		}, ending{warns: true}},
 	} {
 		inWorld(t, name, cluster, func(_ *testing.T, w *world) {

@@ -48,7 +48,7 @@ func TestWhichDoubtALookLeaves(t *testing.T) {
 	for name, tt := range map[string]struct {
 		at            string
 		object        attributes
-		before, after approval.Doubt
+		before, after approval.Concern
 	}{
 		"ready":                   {cluster, attributes{"status": "ACTIVE"}, approval.Unready, ""},
 		"no status":               {cluster, nil, approval.Unready, approval.Unready},
@@ -59,11 +59,11 @@ func TestWhichDoubtALookLeaves(t *testing.T) {
 	} {
 		inWorld(t, name, tt.at, func(t *testing.T, w *world) {
 			w.resumeUpdate()
-			w.putOnRecord(approval.Update{Stage: approval.Begun, Doubt: tt.before})
+			w.putOnRecord(approval.Update{Stage: approval.Begun, Concern: tt.before})
 			w.change.Before, w.change.After = tt.object, tt.object
 			err := w.awaitCutOff()
 			isNamed := err != nil || strings.Contains(w.log.String(), cutOffText)
-			if w.onRecord().Doubt != tt.after || isNamed != (tt.after != "") {
+			if w.onRecord().Concern != tt.after || isNamed != (tt.after != "") {
 				t.Errorf("the record has %+v after %v:\n%s", w.onRecord(), err, &w.log)
 			}
 		})
@@ -77,7 +77,7 @@ func TestUpdateThatARunOnlyWarnsOfStaysInDoubt(t *testing.T) {
 		w.set("status", status)
 		w.set("instance_state", status)
 		w.wantEnding(w.awaitCutOff(), ending{warns: true})
-		if w.onRecord().Doubt != approval.Unready {
+		if w.onRecord().Concern != approval.Unready {
 			t.Errorf("%s: the record has %+v", status, w.onRecord())
 		}
 	}
