@@ -159,22 +159,11 @@ func (s secrets) addState(v *tfjson.StateValues, parts outputParts) {
 			s.add(o.Value, parts.narrow(name, o.Value, o.Sensitive))
 		}
 	}
-	s.addModule(v.RootModule)
-}
-
-func (s secrets) addModule(m *tfjson.StateModule) {
-	if m == nil {
-		return
-	}
-	for _, r := range m.Resources {
+	for _, r := range resourcesOf(v.RootModule) {
 		var mask any
-		if r == nil || json.Unmarshal(r.SensitiveValues, &mask) != nil {
-			continue // without a mask, nothing is sensitive
+		if json.Unmarshal(r.SensitiveValues, &mask) == nil { // without a mask, nothing is sensitive
+			s.add(r.AttributeValues, mask)
 		}
-		s.add(r.AttributeValues, mask)
-	}
-	for _, child := range m.ChildModules {
-		s.addModule(child)
 	}
 }
 

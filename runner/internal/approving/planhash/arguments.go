@@ -3,10 +3,12 @@ package planhash
 import (
 	"encoding/json"
 	"reflect"
+	"slices"
 
 	tfjson "github.com/hashicorp/terraform-json"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/plan"
 )
 
 // Arguments returns a short digest of each data source, and of each changed argument of a resource, by name. The
@@ -41,23 +43,5 @@ func (r Run) Arguments(p *tfjson.Plan) map[string]string {
 
 // DataSources returns the data sources that a plan has read.
 func DataSources(p *tfjson.Plan) []*tfjson.StateResource {
-	if p.PriorState == nil || p.PriorState.Values == nil {
-		return nil
-	}
-	return dataSources(p.PriorState.Values.RootModule)
-}
-
-func dataSources(m *tfjson.StateModule) (all []*tfjson.StateResource) {
-	if m == nil {
-		return nil
-	}
-	for _, r := range m.Resources {
-		if r.Mode == tfjson.DataResourceMode {
-			all = append(all, r)
-		}
-	}
-	for _, child := range m.ChildModules {
-		all = append(all, dataSources(child)...)
-	}
-	return all
+	return slices.DeleteFunc(plan.Prior(p), func(r *tfjson.StateResource) bool { return r.Mode != tfjson.DataResourceMode })
 }

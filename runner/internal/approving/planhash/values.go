@@ -7,6 +7,7 @@ import (
 	tfjson "github.com/hashicorp/terraform-json"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/plan"
 )
 
 // addValues adds to l.Inputs the variables, and the attributes of resources and data sources that a provisioner reads.
@@ -33,9 +34,7 @@ func (r Run) addValues(l Lasting, p *tfjson.Plan, mentioned mentions, except map
 			values["var."+name] = variable.Value
 		}
 	}
-	if p.PriorState != nil && p.PriorState.Values != nil {
-		l.addAttributes(values, p.PriorState.Values.RootModule, except)
-	}
+	l.addAttributes(values, plan.Prior(p), except)
 	for name, value := range values {
 		text, err := json.Marshal(value)
 		if err != nil {
@@ -61,11 +60,8 @@ func referencesIn(block map[string]*tfjson.Expression) (all []string) {
 
 // addAttributes adds to values the attributes that provisioners read, as they are before the apply. Their planned
 // values are already hashed with the changes. The names have no instance keys, which may be secret.
-func (l Lasting) addAttributes(values map[string]any, m *tfjson.StateModule, except map[string]bool) {
-	if m == nil {
-		return
-	}
-	for _, r := range m.Resources {
+func (l Lasting) addAttributes(values map[string]any, prior []*tfjson.StateResource, except map[string]bool) {
+	for _, r := range prior {
 		resource := address.WithoutKeys(r.Address)
 		for attribute, value := range r.AttributeValues {
 			name := resource + "." + attribute
@@ -79,8 +75,5 @@ func (l Lasting) addAttributes(values map[string]any, m *tfjson.StateModule, exc
 			}
 			instances[r.Address+" "+r.DeposedKey] = value
 		}
-	}
-	for _, child := range m.ChildModules {
-		l.addAttributes(values, child, except)
 	}
 }
