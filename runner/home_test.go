@@ -61,9 +61,7 @@ func TestApplyDestroysNothingIfItMissesAPathOfTheRealHome(t *testing.T) {
 		deletes   = `"change": {"actions": ["delete"]}`
 		replaces  = `"change": {"actions": ["delete", "create"]}`
 	)
-	stateWith := func(object string) string {
-		return `{"module": "module.m", "mode": "managed", "type": "a", "name": "b", "instances": [{` + object + `}]}`
-	}
+	stateWith := func(object string) string { return `{"address": "module.m.a.b", "mode": "managed", ` + object + `}` }
 	for name, row := range map[string]struct {
 		root, planned, state string
 		change               func(*Options)
@@ -73,9 +71,9 @@ func TestApplyDestroysNothingIfItMissesAPathOfTheRealHome(t *testing.T) {
 		"a replacement":             {root: namesPath, planned: replaces, isBlocked: true},
 		"a variable":                {root: `variable "a" {}`, planned: deletes, isBlocked: true, change: func(o *Options) { o.Vars = []string{"a=~/certs"} }},
 		"a path with a space":       {root: `locals { a = "~/my key" }`, planned: deletes, isBlocked: true},
-		"beside a tainted leftover": {root: namesPath, planned: deletes, state: stateWith(`"status": "tainted", "deposed": "1"`), isBlocked: true},
+		"beside a tainted leftover": {root: namesPath, planned: deletes, state: stateWith(`"tainted": true, "deposed_key": "1"`), isBlocked: true},
 		"an update":                 {root: namesPath, planned: `"change": {"actions": ["update"]}`},
-		"a tainted object":          {root: namesPath, planned: deletes, state: stateWith(`"status": "tainted"`)},
+		"a tainted object":          {root: namesPath, planned: deletes, state: stateWith(`"tainted": true`)},
 		"a deposed object":          {root: namesPath, planned: `"deposed": "1", ` + deletes},
 		"--replace":                 {root: namesPath, planned: `"action_reason": "replace_by_request", ` + replaces},
 		"a command":                 {root: `locals { a = "ls ~/certs" }`, planned: deletes},
@@ -91,8 +89,8 @@ func TestApplyDestroysNothingIfItMissesAPathOfTheRealHome(t *testing.T) {
 			if row.change != nil {
 				row.change(&r.options)
 			}
-			script := `show) echo '{"format_version": "1.2", "resource_changes": [{"address": "module.m.a.b", "mode": "managed", ` + row.planned + `}]}'; exit ;;
-state) echo '{"version": 4, "serial": 1, "lineage": "l", "resources": [` + row.state + `]}'; exit ;;
+			script := `show) echo '{"format_version": "1.2", "resource_changes": [{"address": "module.m.a.b", "mode": "managed", ` + row.planned + `}],
+"prior_state": {"format_version": "1.0", "values": {"root_module": {"resources": [` + row.state + `]}}}}'; exit ;;
 plan) exit 2 ;;
 apply|destroy) exit 1 ;;`
 			code, texts := result.ExitFailed, []string{string(r.options.Op) + ": exit 1"}

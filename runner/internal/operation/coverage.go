@@ -27,8 +27,8 @@ const (
 // SHA-256 of nothing.
 const noChanges = "p2:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
-// verdict is the result of hashing a plan and comparing it with the approval. It is zero if the run has no plan key.
-type verdict struct {
+// hashMatch is the result of hashing a plan and comparing it with the approval. It is zero if the run has no plan key.
+type hashMatch struct {
 	coverage coverage
 	// content is the hash that the plan would have if no approval had ever been used.
 	content planhash.Hash
@@ -43,16 +43,16 @@ func (o *Operation) hasher() planhash.Run {
 	return planhash.Run{Key: o.PlanKey, Stack: o.Stack(), Commit: o.Commit, Started: o.started, Dir: o.Dir, Root: o.Root}
 }
 
-// judge hashes a plan, and compares it with the approval.
-func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err error) {
+// matchHash hashes a plan, and compares it with the approval.
+func (o *Operation) matchHash(ctx context.Context, saved reviewed) (v hashMatch, err error) {
 	if o.PlanKey == nil {
 		return v, nil
 	}
-	v.content, err = o.hasher().Of(saved.hashed())
+	v.content, err = o.hasher().Of(saved.hashed)
 	if err != nil {
 		return v, failure.New(result.ReasonConfig, step.Plan, fmt.Errorf("hash of the plan: %w", err))
 	}
-	if saved.suspicion.Why != "" {
+	if saved.refusal(warns) != nil {
 		v.content = o.hasher().Suspected(v.content)
 	}
 	hash, err := o.currentHash(ctx, saved, v.content)
@@ -118,7 +118,7 @@ func (o *Operation) replacesOthers() bool {
 }
 
 // currentHash returns the hash that approves a plan now.
-func (o *Operation) currentHash(ctx context.Context, saved savedPlan, content planhash.Hash) (planhash.Hash, error) {
+func (o *Operation) currentHash(ctx context.Context, saved reviewed, content planhash.Hash) (planhash.Hash, error) {
 	if !saved.hasChanges {
 		return content, nil
 	}
@@ -137,7 +137,7 @@ func (o *Operation) currentHash(ctx context.Context, saved savedPlan, content pl
 // useApproval records that an approved plan is about to be applied, or that its apply is resumed. For a resumed apply,
 // it also unlocks the Helm releases that the earlier run has left locked. It records nothing for a plan without an
 // approval, or for a newly approved plan without changes.
-func (o *Operation) useApproval(ctx context.Context, saved savedPlan, v verdict) error {
+func (o *Operation) useApproval(ctx context.Context, saved reviewed, v hashMatch) error {
 	isApproved := v.coverage == wholePlan || o.Approval.Await > 0
 	switch {
 	case v.coverage == nothingLeft:

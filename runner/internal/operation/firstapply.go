@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"context"
 	"fmt"
 
 	tfjson "github.com/hashicorp/terraform-json"
@@ -11,29 +12,37 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// A state in a root module's own backend may belong to a stack of another namespace or cluster, which no run can see. So
-// until a stack has applied, only an approval lets it change the resources that it finds in that state.
-
-// guardsExisting reports whether the run may only add to its state. Only the Jobs of captf launch keep a handover. The
-// owner of any other Job may have no way to approve a plan.
-func (o *Operation) guardsExisting() bool {
-	changes := o.Op == naming.Apply || o.Op == naming.Destroy
-	isReviewed := o.Approval.ExpectPlan != "" || o.Approval.Await > 0
-	return o.StateMayBeForeign && o.Handover != nil && changes && !isReviewed
+// firstApplyGuard lets a stack that has not applied yet change the resources that it finds in its root module's own
+// backend only with an approval. That state may belong to a stack of another namespace or cluster, which no run can see.
+func firstApplyGuard() guard {
+	return guard{
+		subject: "a state that may be another stack's",
+		ops:     []naming.Op{naming.Apply, naming.Destroy},
+		finds:   func(_ context.Context, o *Operation) need { return needsAnyPlan.when(mayOnlyAdd(o)) },
+		judge:   judgeFirstApply,
+	}
 }
 
-// checkExisting blocks a plan that changes a resource of a state which may be another stack's.
-func (o *Operation) checkExisting(shown *tfjson.Plan) *failure.Error {
-	if !o.guardsExisting() {
-		return nil
+// mayOnlyAdd is true only for the Jobs of captf launch, which alone keep a handover. The owner of any other Job may have
+// no way to approve a plan.
+func mayOnlyAdd(o *Operation) bool {
+	return o.Found.StateMayBeForeign && o.Handover != nil && !o.Approval.isRequired()
+}
+
+func judgeFirstApply(ctx context.Context, o *Operation, p *madePlan) (v verdict, err error) {
+	if !mayOnlyAdd(o) {
+		return v, nil
 	}
-	touched := touchedExisting(shown)
-	if len(touched) == 0 {
-		return nil
+	changes, err := p.changes(ctx)
+	if err != nil {
+		return v, err
 	}
-	return &failure.Error{Kind: result.KindBlocked, Step: "plan", Err: fmt.Errorf(
-		"nothing was changed, because this stack has not applied yet, and the plan changes resources that its backend already has, "+
-			"which may be another stack's: check the backend's settings; at stake: %s", firstOf(touched))}
+	if touched := touchedExisting(changes); len(touched) > 0 {
+		v.refusal = &failure.Error{Kind: result.KindBlocked, Step: "plan", Err: fmt.Errorf(
+			"nothing was changed, because this stack has not applied yet, and the plan changes resources that its backend already has, "+
+				"which may be another stack's: check the backend's settings; at stake: %s", firstOf(touched))}
+	}
+	return v, nil
 }
 
 // touchedExisting returns the addresses of the state's resources that a plan updates, deletes, forgets or moves.

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"io"
 	"testing"
 	"time"
 
@@ -31,14 +32,16 @@ func TestStackThatHasNotAppliedMayOnlyAdd(t *testing.T) {
 		"a hash":          {change: change("update"), vary: func(o *Operation) { o.Approval.ExpectPlan = "p3:a" }},
 		"a question":      {change: change("update"), vary: func(o *Operation) { o.Approval.Await = time.Minute }},
 		"no launch":       {change: change("update"), vary: func(o *Operation) { o.Handover = nil }},
-		"its later apply": {change: change("update"), vary: func(o *Operation) { o.StateMayBeForeign = false }},
+		"its later apply": {change: change("update"), vary: func(o *Operation) { o.Found.StateMayBeForeign = false }},
 	} {
-		o := &Operation{StateMayBeForeign: true, Handover: struct{ HandoverStore }{}}
-		o.Op = naming.Apply
+		o := newSmallStack(t).wire(naming.Apply, io.Discard)
+		o.Found.StateMayBeForeign, o.Handover = true, struct{ HandoverStore }{}
 		if row.vary != nil {
 			row.vary(o)
 		}
-		if refusal := o.checkExisting(&tfjson.Plan{ResourceChanges: []*tfjson.ResourceChange{&row.change}}); (refusal != nil) != row.isBlocked {
+		all, err := o.judge(t.Context(), &madePlan{hasChanges: true, shown: &tfjson.Plan{ResourceChanges: []*tfjson.ResourceChange{&row.change}}})
+		must(t, err)
+		if refusal := all.unapproved(); (refusal != nil) != row.isBlocked {
 			t.Errorf("%s: %v", name, refusal)
 		}
 	}

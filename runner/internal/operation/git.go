@@ -8,64 +8,50 @@ import (
 
 	"github.com/captf/captf-runner/internal/files/usage"
 	"github.com/captf/captf-runner/internal/state/address"
-	"github.com/captf/captf-runner/runner/internal/preparing/input"
-	"github.com/captf/captf-runner/runner/internal/recovery/command"
+	"github.com/captf/captf-runner/runner/internal/plan"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// WatchGit makes each plan of the operation fail if a question to git has no answer, or will have none in its apply. An
-// apply that would save no plan gets one here, which it does not use: a data source may open a tunnel that ends with its
-// command. Call it after [Operation.Recover].
-func (o *Operation) WatchGit(ctx context.Context, watch *input.GitWatch) error {
-	o.Runtime = gitWatcher{o.Runtime, watch, o.Dir.Plan(), o.Steps}
-	if o.Op != naming.Apply || o.Approval.needsPlan() {
-		return nil
+// gitGuard ends an apply or its plan if a question to git has no answer, or will have none in the apply. An approval does
+// not excuse that, because a plan does not show what a provisioner gets.
+func gitGuard() guard {
+	return guard{
+		subject: "questions to git",
+		ops:     []naming.Op{naming.Apply, naming.Plan},
+		finds:   func(_ context.Context, o *Operation) need { return needsAnyPlan.when(o.Found.Git != nil) },
+		watch:   traceGit,
+		judge:   judgeGit,
 	}
-	planning := Request{Op: naming.Drift}.commands(o.Dir)[0]
-	planning.Quiet = true
-	_, err := o.run(ctx, planning)
-	return err
 }
 
-type gitWatcher struct {
-	command.Runtime
-	watch *input.GitWatch
-	plan  string
-	steps *step.Runner
-}
-
-func (g gitWatcher) Run(ctx context.Context, c step.Command) (step.Outcome, error) {
-	if c.Name != step.Plan {
-		return g.Runtime.Run(ctx, c)
+func traceGit(o *Operation, c *step.Command) (end func() error) {
+	if o.Found.Git == nil {
+		return func() error { return nil }
 	}
-	env, check := g.watch.Trace()
+	env, check := o.Found.Git.Trace()
 	c.Override = slices.Concat(c.Override, env)
-	out, err := g.Runtime.Run(ctx, c)
-	if unanswered := check(); err == nil {
-		err = unanswered
+	return check
+}
+
+func judgeGit(ctx context.Context, o *Operation, p *madePlan) (v verdict, err error) {
+	watch := o.Found.Git
+	if watch == nil || len(watch.Suspects) == 0 {
+		return v, nil
 	}
-	if err != nil || len(g.watch.Suspects) == 0 {
-		return out, err
-	}
-	shown, err := g.steps.ShowPlan(ctx, g.plan)
+	shown, err := p.read(ctx)
 	if err != nil {
-		return out, err
+		return v, err
 	}
-	for _, suspect := range g.watch.Suspects {
+	for _, suspect := range watch.Suspects {
 		runsLater := slices.ContainsFunc(shown.ResourceChanges, func(rc *tfjson.ResourceChange) bool { return starts(rc, suspect) })
-		ranUnseen := suspect.IsData && g.watch.IsBlind && shown.PriorState != nil && shown.PriorState.Values != nil && has(shown.PriorState.Values.RootModule, suspect.Address)
+		isInstance := func(r *tfjson.StateResource) bool { return address.WithoutKeys(r.Address) == suspect.Address }
+		ranUnseen := suspect.IsData && watch.IsBlind && slices.ContainsFunc(plan.Prior(shown), isInstance)
 		if runsLater || ranUnseen {
-			return out, g.watch.Refusal(suspect)
+			return v, watch.Refusal(suspect)
 		}
 	}
-	return out, nil
-}
-
-// has reports whether a module, or one below it, has an instance of the resource or data source at an address without keys.
-func has(m *tfjson.StateModule, at string) bool {
-	return m != nil && (slices.ContainsFunc(m.Resources, func(r *tfjson.StateResource) bool { return r != nil && address.WithoutKeys(r.Address) == at }) ||
-		slices.ContainsFunc(m.ChildModules, func(child *tfjson.StateModule) bool { return has(child, at) }))
+	return v, nil
 }
 
 // starts reports whether the apply of a change starts a program.

@@ -8,11 +8,22 @@ import (
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
 // A user's script may plan with one command, and apply the saved plan with another, even in another pod. The recovery
 // then belongs to the first command, since anything that it writes later would make the plan stale.
+
+// givenPlanGuard has a plan that the user has saved read before it is applied, because the journal needs its changes. If
+// the caller's own command applies it, [Operation.PreferText] has taken them from the file.
+func givenPlanGuard() guard {
+	return guard{
+		subject: "the journal of a saved plan",
+		ops:     []naming.Op{naming.Apply, naming.Destroy},
+		asks:    func(r Request) need { return needsReview.when(r.GivenPlan != "" && !r.asGiven) },
+	}
+}
 
 // Leftovers says what interrupted applies have left.
 type Leftovers struct {
@@ -55,6 +66,5 @@ func (o *Operation) AdmitPlan(ctx context.Context) error {
 	case isDue:
 		return PlanAgain()
 	}
-	o.Approval.plansFirst = true // the journal needs the plan's changes
 	return os.Symlink(o.GivenPlan, o.Dir.Plan())
 }

@@ -18,19 +18,25 @@ import (
 // isUnapprovedApply reports whether the run is an apply that neither has an approved hash nor asks a person. Guarded
 // deletes do not count as an approval.
 func (r Request) isUnapprovedApply() bool {
-	return r.Op == naming.Apply && r.Approval.ExpectPlan == "" && r.Approval.Await == 0
+	return r.Op == naming.Apply && !r.Approval.isRequired()
 }
 
-// mayReleaseHelmLock reports whether this is an apply without an approval, and an interrupted Helm upgrade is on
-// record. The apply then has to save a plan first, because only a plan shows whether the upgrade has left its release
-// locked.
-func (o *Operation) mayReleaseHelmLock() bool {
+// helmLockGuard has an apply save its plan after an interrupted Helm upgrade, because only a plan shows whether that has
+// left its release locked.
+func helmLockGuard() guard {
+	return guard{subject: "an interrupted Helm upgrade", ops: []naming.Op{naming.Apply}, finds: findHelmLock}
+}
+
+func findHelmLock(_ context.Context, o *Operation) need {
+	if !o.isUnapprovedApply() {
+		return needsNothing
+	}
 	for at, update := range o.Resumption.CutOff() {
 		if address.Type(at) == provider.HelmType && update.Stage.WasCutOff() {
-			return o.isUnapprovedApply()
+			return needsReview
 		}
 	}
-	return false
+	return needsReview.when(o.misreported != nil) // the second plan shows whether the upgrade is complete
 }
 
 // mayBeOwnHelmLock reports whether this is an apply without an approval, and the release's pending revision began at

@@ -5,7 +5,6 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
-	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -25,13 +24,14 @@ func TestMissedHomeBlocksOnlyALossWithoutAnotherCause(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newSmallStack(t)
 			s.adjust = func(o *Operation) {
-				o.Approval.MissedPaths, o.Approval.InputsHash, o.Approval.AllowDeletesHash = "~/certs", "these", tt.allowed
+				o.Found.MissedPaths, o.Approval.InputsHash, o.Approval.AllowDeletesHash = "~/certs", "these", tt.allowed
 			}
 			s.planToReplace(tt.reason)
-			doc, err := tfstate.Edit(s.State)
-			must(t, err)
-			doc.Taint(map[string]bool{dependent: tt.isTainted})
-			s.State = doc.After(tfstate.File{}).Bytes
+			s.editPlan(func(p *tfjson.Plan) {
+				for _, r := range p.PriorState.Values.RootModule.Resources {
+					r.Tainted = tt.isTainted
+				}
+			})
 			if tt.exit == 0 {
 				s.apply(0)
 			} else {
@@ -44,7 +44,7 @@ func TestMissedHomeBlocksOnlyALossWithoutAnotherCause(t *testing.T) {
 
 func TestMissedHomeLetsADeposedObjectGo(t *testing.T) {
 	s := newSmallStack(t)
-	s.adjust = func(o *Operation) { o.Approval.MissedPaths = "~/certs" }
+	s.adjust = func(o *Operation) { o.Found.MissedPaths = "~/certs" }
 	s.editPlan(func(p *tfjson.Plan) {
 		p.ResourceChanges = append(p.ResourceChanges, &tfjson.ResourceChange{
 			Address: dependent, Mode: tfjson.ManagedResourceMode, DeposedKey: "00000001", Change: &tfjson.Change{Actions: tfjson.Actions{tfjson.ActionDelete}},

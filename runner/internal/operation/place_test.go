@@ -24,8 +24,9 @@ import (
 // takes a plan of its own.
 type placedStack struct {
 	*stack
-	server string // where the provider works; empty if the log does not say
-	isLost bool   // a refresh finds no object
+	server   string // where the provider works; empty if the log does not say
+	isLost   bool   // a refresh finds no object
+	isOpaque bool   // only the runtime can read a saved plan
 	// haltedAfter, if not nil, is what an apply does between the end of its plan and a halt that it obeys.
 	haltedAfter func()
 	ignoresHalt bool
@@ -45,6 +46,7 @@ func stateOfConfigMaps(serial, n int) []byte {
 func newPlacedStack(t *testing.T, server string) *placedStack {
 	s := &placedStack{stack: newStack(t, "helm"), server: server}
 	s.State, s.Amend = stateOfConfigMaps(1, 3), s.work
+	s.PlanFile += ".shown" // the saved plan itself has the states
 	var lock string
 	for _, name := range []string{"kubernetes", "external"} {
 		lock += fmt.Sprintf("provider \"registry.opentofu.org/hashicorp/%s\" {\n  version = \"1.0.0\"\n}\n", name)
@@ -71,12 +73,15 @@ func (s *placedStack) work(out *step.Outcome) {
 	if s.isLost {
 		refreshed, out.Output.Drifted = stateOfConfigMaps(1, 0), map[string]string{configMap + "[0]": plan.Delete}
 	}
-	if slices.Contains(s.Steps.Argv(out.Command), "-out="+s.last.placePlan()) {
-		var file bytes.Buffer
-		archive := zip.NewWriter(&file)
+	if file, saves := savesTo(s.Steps.Argv(out.Command)); saves && out.Name == step.Plan {
+		var zipped bytes.Buffer
+		archive := zip.NewWriter(&zipped)
 		must(s.t, archive.AddFS(fstest.MapFS{"tfstate-prev": {Data: s.State}, "tfstate": {Data: refreshed}}))
 		must(s.t, archive.Close())
-		must(s.t, os.WriteFile(s.last.placePlan(), file.Bytes(), 0o600))
+		if s.isOpaque {
+			zipped = *bytes.NewBufferString("{}")
+		}
+		must(s.t, os.WriteFile(file, zipped.Bytes(), 0o600))
 	}
 	select {
 	case <-out.Halt:
@@ -89,6 +94,16 @@ func (s *placedStack) work(out *step.Outcome) {
 		}
 	default:
 	}
+}
+
+// savesTo returns the file in which a command saves its plan.
+func savesTo(args []string) (file string, saves bool) {
+	for _, arg := range args {
+		if file, saves = strings.CutPrefix(arg, "-out="); saves {
+			break
+		}
+	}
+	return file, saves
 }
 
 // wantSteps checks the commands of the latest run that plan or write.
@@ -197,7 +212,7 @@ func TestLossOfAllObjectsInAnUnknownPlace(t *testing.T) {
 	s.apply(0)
 	s.wantSteps("apply")
 
-	s.adjust = func(o *Operation) { o.OffersNextPlan = true } // a vanished machine under CAPTF
+	s.adjust = func(o *Operation) { o.UnderCAPTF = true } // a vanished machine under CAPTF
 	s.run(naming.Destroy, 0)
 	s.wantSteps("destroy")
 
@@ -218,7 +233,7 @@ func TestRetryOfADestroyMissesWhatItHasDeleted(t *testing.T) {
 
 func TestUnderCAPTFTheWayOnIsToDeleteTheRecord(t *testing.T) {
 	s := newPlacedStack(t, "home")
-	s.adjust = func(o *Operation) { o.OffersNextPlan = true }
+	s.adjust = func(o *Operation) { o.UnderCAPTF = true }
 	s.server, s.isLost = "rebuilt", true
 	file := fmt.Sprint(s.stores.Record)
 	s.wantWrongPlace(naming.Destroy, "delete the record of the old place, which is "+file)
@@ -242,7 +257,7 @@ func TestRetryOfAnUpdateLooksOnlyInTheRightPlace(t *testing.T) {
 func TestApprovalCoversAMoveOnlyIfItsPlanHadTheSuspicion(t *testing.T) {
 	inBubble(t, "", func(t *testing.T) {
 		s := newPlacedStack(t, "home")
-		s.Pending = []string{dependent}
+		s.Pending, s.isOpaque = []string{dependent}, true
 		s.approve()
 		s.server = "other"
 		s.wantWrongPlace(naming.Apply)

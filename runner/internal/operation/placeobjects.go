@@ -6,20 +6,18 @@ import (
 	"errors"
 	"slices"
 
-	tfjson "github.com/hashicorp/terraform-json"
-
-	"github.com/captf/captf-runner/internal/options/planjson"
 	"github.com/captf/captf-runner/internal/runtime"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/placement"
+	"github.com/captf/captf-runner/runner/internal/plan"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
 // mayHaveManyObjects is false if the state has too few real objects for their loss to mean anything. Reading the state
 // costs much less than a plan.
-func (o *Operation) mayHaveManyObjects(ctx context.Context) bool {
-	defer o.Dir.TrustProviders()()
-	state, err := o.Recovery.Pull(ctx)
+func (p *placeCheck) mayHaveManyObjects(ctx context.Context) bool {
+	defer p.Dir.TrustProviders()()
+	state, err := p.Recovery.Pull(ctx)
 	return err != nil || len(realObjects(state.Bytes)) >= placement.MinLost // the plan then reports the cause of an error
 }
 
@@ -29,13 +27,13 @@ func realObjects(state []byte) []tfstate.Object {
 	return slices.DeleteFunc(all, func(o tfstate.Object) bool { return o.Data || o.Deposed != "" || isLogical(o.Address) })
 }
 
-// refreshedObjects returns the real objects of the state, with what the plan in this file has found of each.
-func (o *Operation) refreshedObjects(ctx context.Context, file string) (objects []placement.Object, err error) {
+// refreshedObjects returns the real objects of the state, with what a plan has found of each.
+func (p *placeCheck) refreshedObjects(ctx context.Context, made *madePlan) (objects []placement.Object, err error) {
 	found := map[string]json.RawMessage{}
-	stored, refreshed, err := runtime.PlannedStates(file)
+	stored, refreshed, err := runtime.PlannedStates(made.file)
 	switch {
 	case errors.Is(err, runtime.ErrOpaquePlan):
-		stored, found, err = o.decryptRefresh(ctx, file)
+		stored, found, err = p.decryptRefresh(ctx, made)
 	case err != nil:
 		err = failure.Workdir(err)
 	}
@@ -48,7 +46,7 @@ func (o *Operation) refreshedObjects(ctx context.Context, file string) (objects 
 	for _, object := range realObjects(stored) {
 		objects = append(objects, placement.Object{
 			Address: object.Address, Configuration: object.Provider, Dependencies: object.Dependencies(),
-			Stored: object.Attributes, Found: found[object.Address], Skipped: len(o.Steps.Args.Targets) > 0 && !o.place.read[object.Address],
+			Stored: object.Attributes, Found: found[object.Address], Skipped: len(p.Steps.Args.Targets) > 0 && !p.read[object.Address],
 		})
 	}
 	return objects, nil
@@ -56,20 +54,20 @@ func (o *Operation) refreshedObjects(ctx context.Context, file string) (objects 
 
 // decryptRefresh asks the runtime for the stored state, and for the attributes that an encrypted plan has found. Those
 // are by the addresses in that state.
-func (o *Operation) decryptRefresh(ctx context.Context, file string) (stored []byte, found map[string]json.RawMessage, err error) {
-	state, err := o.Recovery.Pull(ctx)
+func (p *placeCheck) decryptRefresh(ctx context.Context, made *madePlan) (stored []byte, found map[string]json.RawMessage, err error) {
+	state, err := p.Recovery.Pull(ctx)
 	if err != nil || len(realObjects(state.Bytes)) == 0 {
 		return nil, nil, err
 	}
-	document := planjson.Beside(file)
-	defer planjson.Clear(document) // it has every input, including secrets
-	shown, err := o.Runtime.Show(ctx, file, document)
+	shown, err := made.read(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	found = map[string]json.RawMessage{}
-	if shown.PriorState != nil && shown.PriorState.Values != nil {
-		addAttributes(found, shown.PriorState.Values.RootModule)
+	for _, r := range plan.Prior(shown) {
+		if r.DeposedKey == "" {
+			found[r.Address], _ = json.Marshal(r.AttributeValues) // cannot fail for what was read as JSON
+		}
 	}
 	for _, c := range slices.Concat(shown.ResourceChanges, shown.ResourceDrift) {
 		if c.PreviousAddress != "" {
@@ -77,18 +75,4 @@ func (o *Operation) decryptRefresh(ctx context.Context, file string) (stored []b
 		}
 	}
 	return state.Bytes, found, nil
-}
-
-func addAttributes(byAddress map[string]json.RawMessage, module *tfjson.StateModule) {
-	if module == nil {
-		return
-	}
-	for _, r := range module.Resources {
-		if r.DeposedKey == "" {
-			byAddress[r.Address], _ = json.Marshal(r.AttributeValues) // cannot fail for what was read as JSON
-		}
-	}
-	for _, child := range module.ChildModules {
-		addAttributes(byAddress, child)
-	}
 }

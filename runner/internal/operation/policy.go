@@ -4,9 +4,7 @@ import (
 	"context"
 	"strings"
 
-	tfjson "github.com/hashicorp/terraform-json"
-
-	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/plan"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -14,24 +12,44 @@ import (
 // maxPolicyNote is how many bytes of a policy's output a reviewer gets.
 const maxPolicyNote = 8 << 10
 
-// checkPolicy gives the policy the plan's JSON, which is in file. The note is for a reviewer, who may never see the log.
-func (o *Operation) checkPolicy(ctx context.Context, shown *tfjson.Plan, file string) (note string, refusal *failure.Error, err error) {
+// policyGuard gives the JSON of each plan with changes to the policy.
+func policyGuard() guard {
+	return guard{
+		subject: "the policy",
+		ops:     []naming.Op{naming.Apply, naming.Destroy, naming.Plan},
+		asks:    func(r Request) need { return needsReview.when(r.Approval.Policy != "") },
+		judge:   judgePolicy,
+	}
+}
+
+func judgePolicy(ctx context.Context, o *Operation, p *madePlan) (v verdict, err error) {
+	if o.Approval.Policy == "" {
+		return v, nil
+	}
+	shown, err := p.read(ctx)
+	if err != nil {
+		return v, err
+	}
+	// A wrapper around the runtime may have hidden the exit code 2.
+	if p.hasChanges = p.hasChanges || len(plan.Summarise(shown).Resources) > 0; !p.hasChanges {
+		return v, nil
+	}
 	// Such a plan may show a replacement that the recovery will spare. CAPTF recovers only in the apply, which it would
 	// never start after a refusal.
-	if o.Op == naming.Plan && o.OffersNextPlan && o.Recovery.Due() {
+	if o.Op == naming.Plan && o.UnderCAPTF && o.Recovery.Due() {
 		const warning = "the policy has not checked this plan, because a recovery is due: it will check the apply"
 		o.Steps.Console.Warn(warning)
-		return "Warning: " + warning + "\n\n", nil, nil
+		return verdict{note: "Warning: " + warning + "\n\n"}, nil
 	}
-	said, refusal, err := o.Steps.CheckPolicy(ctx, o.Approval.Policy, file, o.Dir.Temp())
+	said, refusal, err := o.Steps.CheckPolicy(ctx, o.Approval.Policy, p.document(), o.Dir.Temp())
 	if refusal != nil {
-		note = "The policy has refused this plan.\n\n"
+		v = verdict{refusal: refusal, weight: forbids, note: "The policy has refused this plan.\n\n"}
 	}
 	if said != "" { // the bars keep its lines from passing for a part of the diff
-		note += "The policy says:\n| " + strings.ReplaceAll(result.Abridge(said, maxPolicyNote), "\n", "\n| ") + "\n\n"
+		v.note += "The policy says:\n| " + strings.ReplaceAll(result.Abridge(said, maxPolicyNote), "\n", "\n| ") + "\n\n"
 	}
 	if warning := o.Root.WarnOfNesting(shown); warning != "" {
-		note += "Warning: " + warning + "\n\n"
+		v.note += "Warning: " + warning + "\n\n"
 	}
-	return note, refusal, err
+	return v, err
 }

@@ -115,6 +115,24 @@ func (o *Operation) makeRestorable(ctx context.Context) error {
 	return o.Locks.Replace(ctx, secrets, compressed) // unlike a push, Replace keeps a copy of the present state
 }
 
+// restore pushes the backup, and checks the state afterwards.
+func (o *Operation) restore(ctx context.Context) error {
+	if !o.noPush {
+		if _, err := o.run(ctx, pushCommand(o.Dir)); err != nil {
+			return err
+		}
+	}
+	listed, err := o.run(ctx, listCommand)
+	if err != nil {
+		return err
+	}
+	if err := checkRestored(listed.Output.Text(), o.RestoreResources); err != nil {
+		return err
+	}
+	o.place.forgetStrayed(ctx)
+	return o.Recovery.Restored(ctx, o.run)
+}
+
 // checkRestored returns an error if the output of `state list` has no managed resources, although the backup had some.
 // For an encrypted backup, this is the first chance to check that.
 func checkRestored(list string, resources int) error {

@@ -26,16 +26,13 @@ func (o *Operation) offersNoPlan(err error) bool {
 	return errors.Is(err, errNotTheRest) && o.OffersNextPlan && o.replacesOthers()
 }
 
-// planWithoutApproval ends the approval, and runs the recovery and the operation again. The recovery then taints what
-// the approved plan was going to replace, so the new plan needs no extra -replace, and gets a hash.
-func (o *Operation) planWithoutApproval(ctx context.Context) error {
+// dropApproval ends the approval, and runs the recovery again. That then taints what the approved plan was going to
+// replace, so the next plan needs no extra -replace, and gets a hash.
+func (o *Operation) dropApproval(ctx context.Context) error {
 	if err := o.Resumption.End(ctx, "a change to the rest of its plan"); err != nil {
 		return err
 	}
 	o.Steps.Console.Warn("that approval was to replace these, so check that the next plan does", "resources", strings.Join(o.Steps.Args.Replace, ", "))
 	o.Steps.Args.Replace = o.givenReplace
-	if err := o.Recovery.Recover(ctx, true, o.run); err != nil {
-		return err
-	}
-	return o.Run(ctx)
+	return o.Recovery.Recover(ctx, true, o.run)
 }

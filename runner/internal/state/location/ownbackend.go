@@ -40,7 +40,7 @@ func (l *Location) initOwnBackend(ctx context.Context, op *operation.Operation) 
 		return err
 	}
 	if op.Op == naming.Apply || op.Op == naming.Destroy {
-		op.StateMayBeForeign = !found.Tie().Applied
+		op.Found.StateMayBeForeign = !found.Tie().Applied
 		op.BeforeChange = func(ctx context.Context) error { return l.tie(ctx, op.Op == naming.Apply) }
 		return nil
 	}

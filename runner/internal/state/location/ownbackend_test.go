@@ -287,7 +287,7 @@ func TestPointerOfAnOlderRunnerFitsAnyServer(t *testing.T) {
 	wantRefusal(t, apply("new", "http://two").operate(), "apply it once")
 	own := apply("s", "http://one")
 	must(t, own.operate())
-	if own.op.StateMayBeForeign {
+	if own.op.Found.StateMayBeForeign {
 		t.Error("the stack counts as never applied")
 	}
 	must(t, apply("new", "http://two").operate())
@@ -311,8 +311,8 @@ func TestOnlyAnApplyMakesAStateTheStacksOwn(t *testing.T) {
 		first.cases = "state) echo '" + stateText(resource) + "' ;;"
 		must(t, first.operate())
 		must(t, next.init())
-		if !server.Has(stateKey) || next.op.StateMayBeForeign != staysForeign {
-			t.Errorf("after %s, the state may be foreign: %t", op, next.op.StateMayBeForeign)
+		if !server.Has(stateKey) || next.op.Found.StateMayBeForeign != staysForeign {
+			t.Errorf("after %s, the state may be foreign: %t", op, next.op.Found.StateMayBeForeign)
 		}
 	}
 }

@@ -113,10 +113,9 @@ func (l *Location) GuardWorkspaceName(op *operation.Operation) {
 	if l.selection.workspace == "" || op.Op != naming.Apply || !op.Root.Mentions(usage.WorkspaceName()) {
 		return
 	}
-	op.Approval.GuardDeletes = true
-	op.Approval.WhyGuarded = fmt.Sprintf("%s selects the workspace %q, but terraform.workspace is default, so this apply stops if it would delete or replace a resource: "+
+	op.Found.WhyGuarded = fmt.Sprintf("%s selects the workspace %q, but terraform.workspace is default, so this apply stops if it would delete or replace a resource: "+
 		"use a variable in place of terraform.workspace, or give --workspace=default if that name is right", l.selection.by, l.selection.workspace)
-	l.steps.Console.Warn(op.Approval.WhyGuarded)
+	l.steps.Console.Warn(op.Found.WhyGuarded)
 }
 
 // noSuchWorkspace is how init fails for a workspace that does not exist, unless the backend has only one.

@@ -72,7 +72,7 @@ func TestApplyReplacesNothingThatIsNamedAfterTheSelectedWorkspace(t *testing.T) 
 		r := newRun(t)
 		r.block, r.run.Op, r.from.Environ = row.root, row.op, []string{"TF_WORKSPACE=" + row.workspace}
 		must(t, r.prepare())
-		if r.GuardWorkspaceName(r.op); r.op.Approval.GuardDeletes != row.want {
+		if r.GuardWorkspaceName(r.op); (r.op.Found.WhyGuarded != "") != row.want {
 			t.Errorf("%+v", row)
 		}
 	}

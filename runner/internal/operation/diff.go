@@ -1,7 +1,6 @@
 package operation
 
 import (
-	"context"
 	"errors"
 	"fmt"
 
@@ -12,21 +11,26 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// losesOnlyDiff reports whether err is a failure to read the saved plan, in an apply that needs the plan's content only
-// to show a diff.
+const diffSubject = "the diff"
+
+// diffGuard has the run save its plan, so that a person can read it.
+func diffGuard() guard {
+	return guard{
+		subject: diffSubject,
+		ops:     []naming.Op{naming.Apply, naming.Destroy},
+		asks:    func(r Request) need { return needsReview.when(r.keepsDiff()) },
+	}
+}
+
+// keepsDiff is false if the caller's own command runs, which prints its diff by itself.
+func (r Request) keepsDiff() bool { return r.Approval.KeepDiff && !r.asGiven }
+
+// losesOnlyDiff reports whether the error of a review is a failure to read the saved plan, in a run that can do without
+// its content. A guard that needs the content has read it before the review.
 func (r Request) losesOnlyDiff(err error) bool {
 	f, failed := errors.AsType[*failure.Error](err)
 	isUnreadable := failed && f.Step == step.Show && f.Kind == result.KindStep
-	return isUnreadable && r.Op != naming.Plan && !r.Approval.judgesPlan() && len(r.PlanJSON) == 0
-}
-
-// applyWithoutDiff runs the apply again as a single command, without a saved plan. The plan that was saved is of no
-// use: without its JSON, the run knows neither the changes to put into the journal, nor the values to mask in the diff.
-func (o *Operation) applyWithoutDiff(ctx context.Context, cause error) error {
-	o.Steps.Console.Warn("the apply goes on without a diff, because its plan cannot be read", "error", cause)
-	o.Approval.KeepDiff = false
-	o.Approval.plansFirst = false
-	return o.Run(ctx)
+	return isUnreadable && r.Op != naming.Plan && !r.Approval.isRequired() && len(r.PlanJSON) == 0
 }
 
 var refusedOnLoopback = lazyregexp.New(`(127\.0\.0\.1|\[::1\]|localhost):\d+:\s+connect:\s+connection\s+refused`)
@@ -34,7 +38,7 @@ var refusedOnLoopback = lazyregexp.New(`(127\.0\.0\.1|\[::1\]|localhost):\d+:\s+
 // adviseOnTunnel adds a way out to the failure of an apply whose plan was saved only for its diff. A tunnel that a data
 // source has opened has ended with the process of that plan.
 func (o *Operation) adviseOnTunnel(out step.Outcome) {
-	isSplitForDiff := o.Approval.KeepDiff && !o.Approval.judgesPlan() && !o.Approval.plansFirst
+	isSplitForDiff := o.shape.form == savedPlan && o.shape.isOnlyFor(diffSubject)
 	if f := out.Failure; f != nil && isSplitForDiff && refusedOnLoopback().MatchString(out.Output.Tail()) {
 		advice := "if a data source opens a tunnel, that has ended with the plan: apply in one step, with " + o.Steps.Hints.NoDiff
 		f.Err, f.Tail = fmt.Errorf("%w; %s", f.Err, advice), advice+"\n"+f.Tail
