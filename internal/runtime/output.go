@@ -83,8 +83,8 @@ type Output struct {
 	// runtime does so once it has saved its state or has said that it cannot. One that crashes or
 	// is killed does not, whatever its exit code.
 	Concluded bool
-	// TooLarge is true if the step was asked to end because of [Runtime.MaxPlanned] or [Runtime.Halt].
-	TooLarge bool
+	// CalledOff is true if the step was asked to end because of [Runtime.MaxPlanned] or [Runtime.Halt].
+	CalledOff bool
 	// State is the state that the runtime printed because it could not save it anywhere.
 	State []byte
 

@@ -14,8 +14,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// errTooLarge is why a step is asked to end when its plan exceeds [Runtime.MaxPlanned].
-var errTooLarge = errors.New("the plan has more changes than allowed")
+// errCalledOff is why a step is asked to end for [Runtime.MaxPlanned] or [Runtime.Halt].
+var errCalledOff = errors.New("the step was called off before its first change")
 
 // signalPause is the shortest time that planLimit stops reading after it has asked the runtime to end.
 const signalPause = 200 * time.Millisecond

@@ -90,7 +90,7 @@ func (s *placedStack) work(out *step.Outcome) {
 			s.haltedAfter()
 		}
 		if !s.ignoresHalt {
-			out.Exit.Code, out.Output.TooLarge, out.Output.Counts = 1, true, nil
+			out.Exit.Code, out.Output.CalledOff, out.Output.Counts = 1, true, nil
 		}
 	default:
 	}
