@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"os/signal"
@@ -19,13 +20,15 @@ import (
 // newLaunchCommand returns the command launch. A signal does not cancel its context, as it does for the other commands.
 // launch gets the signals on a channel instead, because it may ask whether to stop the Job.
 func (a *app) newLaunchCommand() *cobra.Command {
-	interrupts := make(chan os.Signal, 4)
+	interrupts := cmp.Or(a.interrupts, make(chan os.Signal, 4))
 	c := launchcmd.New(launchcmd.Env{
 		Name: func() string { return a.programs().captf }, In: a.streams.In, Out: a.streams.Out, Err: a.streams.ErrOut,
 		// Test only standard input, so that a destroy still asks when its output is piped, as with 2>&1 | tee.
 		Terminal:   cmdline.Keyboard(a.streams.In),
 		Interrupts: interrupts,
+		Poll:       a.poll,
 		Listed:     func() *stackfile.Stack { return a.listed },
+		Output:     a.outputFor,
 		Connect: func() (kubernetes.Interface, string, error) {
 			cl, err := a.connect()
 			if err != nil {
@@ -35,7 +38,9 @@ func (a *app) newLaunchCommand() *cobra.Command {
 		},
 	})
 	c.PersistentPreRun = func(c *cobra.Command, _ []string) {
-		signal.Notify(interrupts, os.Interrupt, syscall.SIGTERM)
+		if a.interrupts == nil {
+			signal.Notify(interrupts, os.Interrupt, syscall.SIGTERM)
+		}
 		c.SetContext(context.WithoutCancel(c.Context()))
 	}
 	return c

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,6 +22,9 @@ type app struct {
 	flags   *configFlags
 	getenv  func(string) string
 	now     func() time.Time
+	// poll and interrupts are those of launchcmd.Env. Without interrupts, a launch takes the signals of the process.
+	poll       time.Duration
+	interrupts chan os.Signal
 
 	stackFile string           // the value of --stack-file
 	file      *stackfile.File  // nil unless the command has taken flags from a stack file

@@ -77,10 +77,7 @@ func (a *app) printOutputs(ctx context.Context, f *outputFlags, args []string) e
 	if f.json {
 		f.format = asJSON
 	}
-	outputs, err := a.readOutputs(ctx, &f.sourceFlags, object)
-	if errors.Is(err, state.Elsewhere) || errors.Is(err, state.Encrypted) {
-		outputs, err = a.copiedOutputs(ctx, f, object, name, err)
-	}
+	outputs, err := a.outputsOf(ctx, f, object, name)
 	if err != nil {
 		return err
 	}
@@ -100,6 +97,15 @@ func (a *app) printOutputs(ctx context.Context, f *outputFlags, args []string) e
 	}
 	_, err = io.WriteString(a.streams.Out, text)
 	return err
+}
+
+// outputsOf returns the outputs in a state, or else those that a Job has copied from it.
+func (a *app) outputsOf(ctx context.Context, f *outputFlags, object, name []string) (map[string]state.Output, error) {
+	outputs, err := a.readOutputs(ctx, &f.sourceFlags, object)
+	if errors.Is(err, state.Elsewhere) || errors.Is(err, state.Encrypted) {
+		return a.copiedOutputs(ctx, f, object, name, err)
+	}
+	return outputs, err
 }
 
 func (a *app) readOutputs(ctx context.Context, which *sourceFlags, object []string) (map[string]state.Output, error) {

@@ -22,6 +22,7 @@ import (
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // Env is the environment of the commands, provided by the program.
@@ -39,6 +40,8 @@ type Env struct {
 	Connect func() (kubernetes.Interface, string, error)
 	// Listed returns the stack of the command if a stack file lists it, and otherwise nil. It may be nil itself.
 	Listed func() *stackfile.Stack
+	// Output reads the output of another stack, for --var-from. Its error is [Changing] if it has to be asked again.
+	Output func(context.Context, stackfile.Reading) (state.Output, error)
 	// Poll is how long a command waits between two looks at its Job; 0 means 2 seconds.
 	Poll time.Duration
 }
@@ -154,13 +157,17 @@ func oneArg(what string) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error { return failed(cmdline.CheckArgs(args, 1, what)) }
 }
 
+func (e Env) forRequest(ctx context.Context, screen *display.Screen) request.Env {
+	return request.Env{Name: e.Name, Connect: e.Connect, Terminal: e.Terminal, Listed: e.Listed(), Output: e.outputReader(ctx, screen), Say: screen.Once}
+}
+
 // command returns the body of a command: it turns its one argument into a request, and carries that out.
 // The error has an exit code, and the command also fails if its result could not be printed.
 func (e Env) command(parse func(context.Context, request.Env, string) (*request.Request, error)) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) error {
 		out := &cmdline.Output{To: e.Out}
 		screen := &display.Screen{Out: out, Err: e.Err, Captf: e.Name, Stack: e.stackNamer(c.Context(), args[0])}
-		req, err := parse(c.Context(), request.Env{Name: e.Name, Connect: e.Connect, Terminal: e.Terminal, Listed: e.Listed(), Say: screen.Once}, args[0])
+		req, err := parse(c.Context(), e.forRequest(c.Context(), screen), args[0])
 		if err == nil {
 			err = follow.Run(c.Context(), follow.Env{Screen: screen, In: e.In, Terminal: e.Terminal, Interrupts: e.Interrupts, Poll: e.Poll}, req)
 		}

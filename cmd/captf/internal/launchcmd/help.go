@@ -49,7 +49,7 @@ var flagGroups = []struct {
 	title string
 	names string
 }{
-	{"Common flags", "backup file recorded image var var-file env-from-secret approve auto-approve destroy fail-on-drift"},
+	{"Common flags", "backup file recorded image var var-file var-from env-from-secret approve auto-approve destroy fail-on-drift"},
 	{"What to run", `target replace refresh parallelism include folder-name root module output-name sensitive-output
 		pass-env backend-config workspace cli-config lineage`},
 	{"Safety", `require-approval policy guard-deletes plan-json diff answer-timeout on-unknown adopt-by-name retries checkpoint receipts

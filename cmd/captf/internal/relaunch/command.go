@@ -61,7 +61,7 @@ func (f Flag) NamesFile() bool {
 }
 
 // IsVariable reports whether a flag gives variables. Such flags add to each other, and the last one wins.
-func IsVariable(flag string) bool { return flag == "var" || flag == "var-file" }
+func IsVariable(flag string) bool { return flag == "var" || flag == "var-file" || flag == "var-from" }
 
 // Adds reports whether a typed flag adds to the values of the stack file. Any other flag replaces them.
 func Adds(flag string) bool { return IsVariable(flag) || flag == "backend-config" || flag == "include" }

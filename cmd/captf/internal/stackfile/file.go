@@ -27,8 +27,10 @@ const maxSize = 1 << 20
 
 // File is a stack file.
 type File struct {
-	Path   string // relative to the current folder
+	Path string // relative to the current folder
+	// Stacks is in the order of the file, except that each stack comes after those that it reads.
 	Stacks []Stack
+	byName map[string]*Stack
 	// Unlisted stands for any other stack, such as one that was removed from the file. It has only the default context and namespace.
 	Unlisted Stack
 
@@ -124,12 +126,13 @@ func (f *File) relative(path string) string {
 }
 
 // Stack returns the stack with this name, or nil.
-func (f *File) Stack(name string) *Stack {
-	i := slices.IndexFunc(f.Stacks, func(s Stack) bool { return s.Name == name })
-	if i < 0 {
-		return nil
+func (f *File) Stack(name string) *Stack { return f.byName[name] }
+
+func (f *File) setStacks(stacks []Stack) {
+	f.Stacks, f.byName = stacks, map[string]*Stack{}
+	for i, s := range stacks {
+		f.byName[s.Name] = &stacks[i]
 	}
-	return &f.Stacks[i]
 }
 
 // Lists reports whether the file has a stack of this name that may be in this namespace.
@@ -157,12 +160,20 @@ func didYouMean(word string, known []string) string {
 
 // Value returns the value of a key as the file has it, or "" if the stack lacks the key.
 func (s *Stack) Value(key string) string {
-	for _, e := range s.settings {
-		if e.key == key && len(e.values) > 0 {
-			return e.values[0]
-		}
+	if values := s.entry(key).values; len(values) > 0 {
+		return values[0]
 	}
 	return ""
+}
+
+// entry returns the stack's entry for a key, or an empty one.
+func (s *Stack) entry(key string) entry {
+	for _, e := range s.settings {
+		if e.key == key {
+			return e
+		}
+	}
+	return entry{}
 }
 
 // Has reports whether the file gives the stack this key, even with an empty value.

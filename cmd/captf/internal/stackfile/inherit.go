@@ -59,7 +59,7 @@ func subjectOf(key, value string) string {
 	switch {
 	case isPath(key, value):
 		return path.Clean(value)
-	case key == "var" || key == "backend-config":
+	case key == "var" || key == VarFrom || key == "backend-config":
 		name, _, _ := strings.Cut(value, "=")
 		return strings.TrimSpace(name) + "="
 	}

@@ -33,7 +33,7 @@ var roles = map[string]role{
 	"file": source, "root": source, "module": source,
 
 	"image": input, "include": input, "folder-name": input, "output-name": input, "sensitive-output": input,
-	"var": input, "var-file": input, "pass-env": input, "backend-config": input, "workspace": input,
+	"var": input, VarFrom: input, "var-file": input, "pass-env": input, "backend-config": input, "workspace": input,
 
 	"policy": check,
 

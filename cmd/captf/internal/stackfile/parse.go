@@ -55,14 +55,18 @@ func (p parser) parse(text []byte) error {
 		}
 		return p.errorAt(key.Line, "unknown key %q%s: the file has defaults and stacks, and anchors such as x-common: &common", key.Value, didYouMean(key.Value, []string{"defaults", "stacks"}))
 	})
-	if err == nil && len(p.Stacks) == 0 {
+	if err != nil {
+		return err
+	}
+	if len(p.Stacks) == 0 {
 		return p.errorAt(1, "it has no stacks")
 	}
 	for i, s := range p.Stacks {
 		p.Stacks[i].settings = inherit(s.settings, defaults)
 	}
 	p.Unlisted = Stack{file: p.File, settings: slices.DeleteFunc(defaults, func(e entry) bool { return roles[e.key] != kubeTarget })}
-	return err
+	p.setStacks(p.Stacks)
+	return p.putInOrder()
 }
 
 // eachKey calls visit for each key of a mapping, which may be left empty. what names the mapping in errors.
@@ -104,8 +108,10 @@ func describe(n *yaml.Node) string {
 	return "a single value"
 }
 
+func isStackName(text string) bool { return len(validation.IsDNS1123Subdomain(text)) == 0 }
+
 func (p parser) addStack(name, settings *yaml.Node) error {
-	if len(validation.IsDNS1123Subdomain(name.Value)) > 0 {
+	if !isStackName(name.Value) {
 		return p.errorAt(name.Line, "%q is not the name of a stack: use lower-case letters, digits, - and .", name.Value)
 	}
 	own, err := p.entries(settings, name.Value)
@@ -172,7 +178,7 @@ func (p parser) entry(key, value *yaml.Node) (entry, error) {
 		values = items(value)
 	}
 	for _, v := range values {
-		if v.Kind == yaml.MappingNode && (e.key == "var" || e.key == "backend-config") {
+		if v.Kind == yaml.MappingNode && (e.key == "var" || e.key == VarFrom || e.key == "backend-config") {
 			return e, p.errorAt(v.Line, "%s: want NAME=VALUE, not keys with values: write %[1]s: %s", e.key, FlowList(asPairs(v)))
 		}
 		if v.Kind != yaml.ScalarNode || isNull(v) || v.Value == "" {

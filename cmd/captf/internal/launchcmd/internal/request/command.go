@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/naming"
@@ -74,6 +75,10 @@ func (o *Options) commandLine() relaunch.Command {
 	for i, v := range o.variables {
 		if v.isFile {
 			c.Flags = append(c.Flags, relaunch.Flag{Name: "var-file", Value: v.arg, Supplied: i < supplied})
+			continue
+		}
+		if v.from != nil {
+			c.Flags = append(c.Flags, relaunch.Flag{Name: stackfile.VarFrom, Value: v.arg, Supplied: i < supplied})
 			continue
 		}
 		name, value, _ := strings.Cut(v.arg, "=")

@@ -40,7 +40,7 @@ func (e Env) inputs(o *Options) (in inputs, err error) {
 			return in, unread("-f "+o.dir, err)
 		}
 	}
-	in.variables, in.variableSources, err = o.variableFiles(module, e.Say)
+	in.variables, in.variableSources, err = o.variableFiles(module, e)
 	if err != nil {
 		return in, err
 	}

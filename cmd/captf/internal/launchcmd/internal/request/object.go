@@ -42,6 +42,8 @@ type Object struct {
 	// recordedPolicy returns the policy of the last recorded apply. It is nil for a run that no policy checks.
 	recordedPolicy func(last *launch.Record) (string, error)
 	policyFile     string // the stack file, if --policy has come from there
+	// withOutputs is [Env.withEphemeralOutputs]; nil for attach.
+	withOutputs func(inputs, *launch.Record, launch.Desired) (inputs, error)
 	// checkRootless is called for a destroy that has neither a root module nor a record.
 	checkRootless func() error
 
@@ -80,6 +82,9 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 	if err == nil && last != nil && o.limitRecord != nil {
 		last, err = o.limitRecord(last, in)
 		applied = last
+	}
+	if err == nil && o.withOutputs != nil {
+		in, err = o.withOutputs(in, last, o.desired)
 	}
 	if err != nil {
 		return in.Template, nil, err
@@ -221,6 +226,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	found := &Object{id: id, cluster: o.cluster, given: given, origin: origin{note: e.cutNote(o.note)}, note: func(text string) { e.Say("%s", text) }}
 	found.command = o.recordedCommand()
 	found.check = func(in inputs) error { return e.checkShell(ctx, client.CoreV1().Secrets(namespace), o, in) }
+	found.withOutputs = e.withEphemeralOutputs
 	found.checkRootless = func() error { return checkNoOwnBackend(ctx, client, id) }
 	if runflag.TakesPolicy(o.op, o.scope()) {
 		roots := rootstore.Store{Secrets: client.CoreV1().Secrets(namespace), Object: id}

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/successor"
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/files/textfile"
 	"github.com/captf/captf-runner/internal/options/gitsource"
@@ -198,12 +199,13 @@ func (o *Options) runtimeFlags(f *pflag.FlagSet) {
 			if arg == "" {
 				return errors.New("give it a value, or leave the flag out")
 			}
-			o.variables = append(o.variables, variable{arg, isFile})
+			o.variables = append(o.variables, variable{arg: arg, isFile: isFile})
 			return nil
 		}
 	}
 	f.Func("var", "`name=value` of a variable; repeatable, and the last --var or --var-file wins", add(false))
 	f.Func("var-file", "a `file` with variables, HCL or JSON; repeatable", add(true))
+	f.Func(stackfile.VarFrom, "`name=stack.output` gives a variable the value of another stack's output, and counts as a --var; repeatable", o.addVarFrom)
 	f.StringArrayVar(&o.passEnv, "pass-env", nil, "the `name` of a variable of --env-from-secret that the runtime gets, such as TF_ENCRYPTION or TF_TOKEN_*; repeatable")
 	f.StringVar(&o.cliConfig, "cli-config", "", "the `file` with the runtime's CLI configuration, for credentials or a network mirror")
 	f.StringArrayVar(&o.backendConfig, "backend-config", nil, "a file or `key=value` with settings for the root's own backend, as for init; repeatable")

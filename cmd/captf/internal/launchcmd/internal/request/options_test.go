@@ -25,7 +25,7 @@ func TestCallingRoot(t *testing.T) {
 		}
 		return path
 	}
-	o := Options{outputs: []string{"url"}, variables: []variable{{write("a.tfvars", "size = 3\n"), true}, {write("b.json", `{"name":"x"}`), true}}}
+	o := Options{outputs: []string{"url"}, variables: []variable{{arg: write("a.tfvars", "size = 3\n"), isFile: true}, {arg: write("b.json", `{"name":"x"}`), isFile: true}}}
 	in, err := Env{}.inputs(&o)
 	if err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"github.com/captf/captf-runner/internal/options/planjson"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // Env holds what is needed to turn a command line into a request. launchcmd.Env describes all fields but Say.
@@ -25,6 +26,7 @@ type Env struct {
 	Connect  func() (kubernetes.Interface, string, error)
 	Terminal bool
 	Listed   *stackfile.Stack // nil unless a stack file lists the stack
+	Output   func(stackfile.Reading) (state.Output, error)
 	// Say tells the person something, unless that has been said before.
 	Say func(format string, args ...any)
 }

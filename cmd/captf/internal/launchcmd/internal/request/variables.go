@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/files/root"
 	"github.com/captf/captf-runner/internal/files/textfile"
@@ -13,18 +14,28 @@ import (
 	"github.com/captf/captf-runner/internal/stored/provenance"
 )
 
-// variable is a --var or a --var-file. The last one wins, so both flags add to one list.
+// variable is a --var, a --var-file or a --var-from. The last one wins, so these flags add to one list.
 type variable struct {
 	arg    string
 	isFile bool
+	from   *stackfile.Reading // nil unless it is a --var-from
 }
 
-// variableFiles converts --var and --var-file to one file for each variable, keyed by file name. The files go into a
+// variableFiles converts those flags to one file for each variable, keyed by file name. The files go into a
 // Secret, so that no value appears in the Job's spec. module is the root module of -f, or nil. The second result
 // describes each --var-file.
-func (o *Options) variableFiles(module *root.Module, say func(string, ...any)) (_ map[string][]byte, sources []provenance.File, _ error) {
+func (o *Options) variableFiles(module *root.Module, e Env) (_ map[string][]byte, sources []provenance.File, _ error) {
 	last := map[string]root.VarFile{}
+	readings := map[string]*stackfile.Reading{} // only an output that wins is read, so that --var can stand in for it
 	for _, v := range o.variables {
+		if v.from != nil {
+			if err := e.checkReading(o, module, *v.from); err != nil {
+				return nil, nil, err
+			}
+			readings[v.from.Variable] = v.from
+			delete(last, v.from.Variable)
+			continue
+		}
 		if v.isFile {
 			files, err := splitFile(v.arg)
 			if err != nil {
@@ -33,7 +44,7 @@ func (o *Options) variableFiles(module *root.Module, say func(string, ...any)) (
 			if module != nil && len(module.Broken) == 0 { // Terraform's own warning names only a file of the runner
 				for _, name := range slices.Sorted(maps.Keys(files)) {
 					if _, declared := module.Variables[name]; !declared {
-						say("warning: --var-file %s sets %s, which the root does not declare", v.arg, name)
+						e.Say("warning: --var-file %s sets %s, which the root does not declare", v.arg, name)
 					}
 				}
 			}
@@ -44,6 +55,16 @@ func (o *Options) variableFiles(module *root.Module, say func(string, ...any)) (
 		name, file, err := o.assign(v.arg, module)
 		if err != nil {
 			return nil, nil, unread("--var", err)
+		}
+		last[name] = file
+	}
+	for _, name := range slices.Sorted(maps.Keys(readings)) {
+		if _, isOverridden := last[name]; isOverridden {
+			continue
+		}
+		file, err := e.readOutput(*readings[name], func() bool { return o.declaresSecret(module, name) })
+		if err != nil {
+			return nil, nil, err
 		}
 		last[name] = file
 	}
