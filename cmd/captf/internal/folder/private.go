@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/files/gittop"
 	"github.com/captf/captf-runner/internal/files/root"
 	"github.com/captf/captf-runner/internal/files/subpath"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
@@ -107,8 +108,9 @@ func (t *tree) isConfirmed(path string) bool {
 // ignoredFrom returns a folder whose .terraformignore has a say about a file. It avoids the file's own folder, which the
 // root module may pack into an archive.
 func (t *tree) ignoredFrom(file string) string {
+	top := gittop.Of(filepath.Dir(file))
 	for dir := filepath.Dir(file); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if _, err := os.Lstat(filepath.Join(dir, ".git")); err == nil || subpath.Contains(dir, t.root) {
+		if dir == top || subpath.Contains(dir, t.root) {
 			return dir
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/repo"
+	"github.com/captf/captf-runner/internal/files/gittop"
 	"github.com/captf/captf-runner/internal/files/subpath"
 )
 
@@ -82,7 +83,7 @@ func (t *tree) addTracked(dir string) (fits bool, err error) {
 // trackedAround returns the top of the repository in which dir is, and its files and submodules. There are none if git is
 // missing or tracks nothing in dir: the repository may then be an unrelated one, such as a home directory.
 func trackedAround(dir string) (top string, files map[string]bool) {
-	top = repo.Top(dir)
+	top = gittop.Of(dir)
 	var list string
 	// Only the second listing is sure to have a submodule that is not checked out.
 	for _, mode := range []string{"--recurse-submodules", "--cached"} {

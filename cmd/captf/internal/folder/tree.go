@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/files/gittop"
 	"github.com/captf/captf-runner/internal/files/ignore"
 	"github.com/captf/captf-runner/internal/files/root"
 	"github.com/captf/captf-runner/internal/files/subpath"
@@ -397,7 +398,7 @@ func (t *tree) rulesIn(dir string) (rules ignore.Rules, err error) {
 	if known, ok := t.rules[dir]; ok {
 		return known, nil
 	}
-	if _, err := os.Lstat(filepath.Join(dir, ".git")); err != nil && filepath.Dir(dir) != dir {
+	if gittop.Of(dir) != dir && filepath.Dir(dir) != dir {
 		if rules, err = t.rulesIn(filepath.Dir(dir)); err != nil {
 			return nil, err
 		}

@@ -11,29 +11,17 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/captf/captf-runner/internal/files/gittop"
 )
 
-// Top returns the nearest folder at or above dir that has a .git, or "". dir is absolute, and has no symbolic links.
-//
-// No commit can have a file of that name. But it can have HEAD, objects and a config that names programs, and git would
-// take their folder for a repository if it searched by itself.
-func Top(dir string) string {
-	for ; ; dir = filepath.Dir(dir) {
-		if _, err := os.Lstat(filepath.Join(dir, ".git")); err == nil {
-			return dir
-		}
-		if dir == filepath.Dir(dir) {
-			return ""
-		}
-	}
-}
-
-// redirecting has the variables that would make git use another repository than the one that [Top] has found.
+// redirecting has the variables that would make git use another repository than the one that [gittop.Of] has found.
 var redirecting = []string{"GIT_DIR", "GIT_COMMON_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE"}
 
-// Git returns the output of a git command, which it runs in the [Top] of dir. Paths in the arguments are no patterns.
+// Git returns the output of a git command, which it runs at the top of the repository around dir. Paths in the
+// arguments are no patterns.
 func Git(dir string, args ...string) (string, error) {
-	top := Top(dir)
+	top := gittop.Of(dir)
 	if top == "" {
 		return "", errors.New("not in a git repository")
 	}
@@ -54,7 +42,7 @@ func Git(dir string, args ...string) (string, error) {
 
 // Tracks reports whether git tracks an absolute path, or anything below it, in the repository around dir.
 func Tracks(dir, path string) (bool, error) {
-	relative, _ := filepath.Rel(Top(dir), path) // without a repository, Git fails
+	relative, _ := filepath.Rel(gittop.Of(dir), path) // without a repository, Git fails
 	names, err := Git(dir, "ls-files", "--", relative)
 	return names != "", err
 }
@@ -62,7 +50,7 @@ func Tracks(dir, path string) (bool, error) {
 // superproject returns the top of the repository that has the one at top as a submodule, or "". It does not ask
 // rev-parse, which would start git in the folder above top.
 func superproject(top string) string {
-	outer := Top(filepath.Dir(top))
+	outer := gittop.Of(filepath.Dir(top))
 	if outer == "" || outer == top {
 		return ""
 	}

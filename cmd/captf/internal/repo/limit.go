@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/files/gittop"
 	"github.com/captf/captf-runner/internal/files/subpath"
 )
 
@@ -14,7 +15,7 @@ import (
 // repository, or of the superproject for a submodule. Without a repository it is stackDir, the folder of the stack
 // file, which may be "". Both folders are absolute, and have no symbolic links.
 func Limit(dir, stackDir string) string {
-	top := Top(dir)
+	top := gittop.Of(dir)
 	if top == "" {
 		return stackDir
 	}
@@ -82,7 +83,7 @@ func leadsOut(link, target, stackDir string) bool {
 	if !Holds(limit, link) || Holds(limit, target) {
 		return false
 	}
-	if !subpath.Contains(limit, Top(dir)) { // the checkout has no repository of its own
+	if !subpath.Contains(limit, gittop.Of(dir)) { // the checkout has no repository of its own
 		return true
 	}
 	isTracked, err := Tracks(dir, link)

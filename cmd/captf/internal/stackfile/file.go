@@ -17,6 +17,7 @@ import (
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
 	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
 	"github.com/captf/captf-runner/cmd/captf/internal/repo"
+	"github.com/captf/captf-runner/internal/files/gittop"
 	"github.com/captf/captf-runner/internal/files/textfile"
 )
 
@@ -89,7 +90,7 @@ func looksLikeStackFile(path string) bool {
 }
 
 // topOf returns the top of the repository around dir, or dir if there is none.
-func topOf(dir string) string { return cmp.Or(repo.Top(dir), dir) }
+func topOf(dir string) string { return cmp.Or(gittop.Of(dir), dir) }
 
 // physical returns the absolute path without symbolic links.
 func physical(path string) (string, error) {

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/files/gittop"
 	"github.com/captf/captf-runner/internal/files/subpath"
 	"github.com/captf/captf-runner/internal/files/usage"
-	"github.com/captf/captf-runner/internal/state/home"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
@@ -93,12 +93,10 @@ func (r *Root) WatchGit(original string, isUpload bool) *GitWatch {
 
 // repositoryAround returns the .git that git finds from dir, or nil, and the folder that has it.
 func repositoryAround(dir string) (git fs.FileInfo, top string) {
-	for _, above := range home.Upwards(dir) {
-		if info, err := os.Stat(filepath.Join(above, ".git")); err == nil {
-			return info, above
-		}
+	if top = gittop.Of(dir); top != "" {
+		git, _ = os.Stat(filepath.Join(top, ".git")) // a broken link is no repository
 	}
-	return nil, ""
+	return git, top
 }
 
 // Trace returns the environment under which git reports what it is asked. Call check once the command has ended. It

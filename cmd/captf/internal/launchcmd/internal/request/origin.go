@@ -8,6 +8,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/repo"
+	"github.com/captf/captf-runner/internal/files/gittop"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/result"
@@ -62,7 +63,7 @@ func locationOf(dir string) string {
 		return filepath.ToSlash(dir)
 	}
 	dir = realPath(dir)
-	location, _ := filepath.Rel(repo.Top(dir), dir) // both are absolute
+	location, _ := filepath.Rel(gittop.Of(dir), dir) // both are absolute
 	return filepath.ToSlash(location)
 }
 
@@ -84,7 +85,7 @@ func checkoutOf(dir string, uploaded []string) checkout {
 	if isTracked, _ := repo.Tracks(dir, dir); !isTracked {
 		return checkout{}
 	}
-	top := repo.Top(dir)
+	top := gittop.Of(dir)
 	paths := func(list string) (all []string) {
 		for name := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == 0 }) {
 			all = append(all, filepath.Join(top, name))

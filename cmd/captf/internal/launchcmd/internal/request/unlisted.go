@@ -10,9 +10,9 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
 	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
-	"github.com/captf/captf-runner/cmd/captf/internal/repo"
 	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/files/gittop"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/rootstore"
 	"github.com/captf/captf-runner/runner/launch"
@@ -91,7 +91,7 @@ func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *st
 // isInCheckout reports whether a path of a recorded command names a file of this machine.
 func isInCheckout(path string) bool {
 	if !filepath.IsAbs(path) {
-		path = filepath.Join(repo.Top(realPath(".")), path)
+		path = filepath.Join(gittop.Of(realPath(".")), path)
 	}
 	_, err := os.Stat(path)
 	return err == nil

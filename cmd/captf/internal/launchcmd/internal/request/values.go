@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/files/gittop"
 	"github.com/captf/captf-runner/internal/files/root"
 	"github.com/captf/captf-runner/internal/files/subpath"
 	"github.com/captf/captf-runner/internal/files/textfile"
@@ -105,7 +106,7 @@ func lastingName(file, dir string) string {
 	}
 	hasFolder := dir != ""
 	parent, dir := realPath(filepath.Dir(file)), realPath(dir)
-	top := gitSays(dir, "rev-parse", "--show-toplevel")
+	top := gittop.Of(dir)
 	within := func(folder string) bool { return folder != "" && subpath.Contains(realPath(folder), parent) }
 	relative := func(folder string) string {
 		name, _ := filepath.Rel(realPath(folder), filepath.Join(parent, base)) // cannot fail for two absolute paths
