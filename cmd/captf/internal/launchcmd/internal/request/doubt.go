@@ -5,14 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"slices"
 	"strings"
-
-	corev1 "k8s.io/api/core/v1"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/repo"
 	"github.com/captf/captf-runner/internal/options/gitsource"
-	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/stored/provenance"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -43,12 +39,8 @@ func (o *Object) judgeSource(in *inputs, last *launch.Record, now *state.Summary
 		if doubt.Differs != "" {
 			o.note("warning: " + doubt.Differs)
 		}
-	case doubt.Differs != "" || doubt.Modules != "":
-		in.Doubt = doubt.Encode()
 	default:
-		// An older runner refuses the flag, but ignores its variable. It must not refuse each apply of a shallow clone.
-		value := strings.ReplaceAll(doubt.Encode(), "$", "$$") // Kubernetes expands $(NAME)
-		in.Env = append(slices.Clip(in.Env), corev1.EnvVar{Name: runflag.Doubt.Env(), Value: value})
+		in.Doubt = doubt.Encode()
 	}
 }
 
