@@ -73,6 +73,15 @@ func TestApplyWithoutTheLastVariablesStops(t *testing.T) {
 	s.launch(0, fresh, "warning: the last apply had the variable file terraform.tfvars", "3 destroyed")
 }
 
+func TestApplyWithoutTheShellsVariableStops(t *testing.T) {
+	s := newSite(t, tools.EitherRuntime(t)[0], servers)
+	p, flags := s.newPerson(), " prod --image stock -f "+s.dir
+	p.wantSaid("TF_VAR_size=1 captf launch apply --auto-approve"+flags, 0)
+	p.wantSaid("captf launch apply --auto-approve"+flags, 4, "a TF_VAR_ variable or a --var for size", "terraform_data.server[0] (delete)")
+	s.wantResources(2)
+	p.wantSaid("captf launch apply --approve $(captf launch plan"+flags+")"+flags, 0, "warning: the last apply had a TF_VAR_ variable", "1 destroyed")
+}
+
 func TestApplyOfAnOlderCommitStops(t *testing.T) {
 	s := newSite(t, tools.EitherRuntime(t)[0], "")
 	repos := repositories{gittest.New(t)}
@@ -82,6 +91,13 @@ func TestApplyOfAnOlderCommitStops(t *testing.T) {
 	s.launch(0, "apply --image stock -f "+repos.clone(t, "r", "--depth=1"))
 	s.launch(4, "apply -f "+notPulled, "an ancestor of the applied commit "+applied[:8], "terraform_data.cache (delete)")
 	s.launch(0, "apply -f "+notPulled+" --target terraform_data.db --replace terraform_data.db", "1 destroyed")
+
+	branch := func(args ...string) { repos.Git("r", append([]string{"-C", notPulled}, args...)...) }
+	branch("switch", "--create", "feature")
+	branch("commit", "--allow-empty", "--message=mine")
+	s.launch(4, "apply -f "+notPulled, "lacks commit "+applied[:8]+" of the trunk", "terraform_data.cache (delete)")
+	branch("pull", "--rebase", "origin", "main")
+	s.launch(0, "apply -f "+notPulled, "no changes")
 }
 
 // Each step deletes a server.

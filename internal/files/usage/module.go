@@ -171,8 +171,13 @@ func rootValues(from Source) (map[string]cty.Value, error) {
 			first = append(first, root.VarFile{Name: name, Content: content})
 		}
 	}
+	return valuesIn(slices.Concat(from.Environment, first, auto, from.Variables)), nil
+}
+
+// valuesIn returns the values that variable files set. A later file overrides an earlier one.
+func valuesIn(files []root.VarFile) map[string]cty.Value {
 	values := map[string]cty.Value{}
-	for _, file := range slices.Concat(from.Environment, first, auto, from.Variables) {
+	for _, file := range files {
 		// Split returns nothing for a file that is unsafe to parse, and the runtime reports the error
 		parts, _ := file.Split()
 		for name, part := range parts {
@@ -183,5 +188,5 @@ func rootValues(from Source) (map[string]cty.Value, error) {
 			}
 		}
 	}
-	return values, nil
+	return values
 }

@@ -5,6 +5,8 @@ import (
 	"github.com/hashicorp/hcl/v2/ext/typeexpr"
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/convert"
+
+	"github.com/captf/captf-runner/internal/files/root"
 )
 
 // variable returns the value of an input variable as the module sees it, with its declared type: "1" is not
@@ -58,4 +60,28 @@ func converted(value cty.Value, wanted cty.Type) cty.Value {
 		return cty.DynamicVal
 	}
 	return value
+}
+
+// EqualDefaults returns the variables to which the files give the value that the root module in dir has as its default.
+func EqualDefaults(dir string, files []root.VarFile) (names []string) {
+	w := &walker{Usage: &Usage{names: newNames()}, root: dir, modules: map[string]*module{}}
+	w.functions = w.newFunctions()
+	declared, err := w.module(dir)
+	if err != nil {
+		return nil
+	}
+	with := func(value cty.Value, isGiven bool) *scope {
+		argument := func(string) (cty.Value, bool) { return value, isGiven }
+		return &scope{walker: w, module: declared, dir: dir, known: map[string]cty.Value{}, argument: argument}
+	}
+	for name, value := range valuesIn(files) {
+		given, standard := with(value, true).variable(name), with(cty.NilVal, false).variable(name)
+		if standard.Type().IsPrimitiveType() { // without a type, --var gives a number as text
+			given = converted(given, standard.Type())
+		}
+		if standard.IsWhollyKnown() && given.RawEquals(standard) {
+			names = append(names, name)
+		}
+	}
+	return names
 }

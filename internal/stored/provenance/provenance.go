@@ -26,6 +26,9 @@ type Source struct {
 	Identity string `json:"place,omitempty"`
 	// Files has the files of --var-file.
 	Files []File `json:"files,omitempty"`
+	// Typed has the variables of an uploaded root module whose values came from the shell or a typed --var.
+	Typed []string `json:"typed,omitempty"`
+	Trunk Trunk    `json:"trunk,omitzero"`
 }
 
 // File is a file with variables.
@@ -47,19 +50,21 @@ func (s Source) descendsFrom(commit string) bool {
 // WithAncestors returns s with these ancestors. A shallow clone knows only the parents of its commit. So if they lead
 // to the source of the last apply, the ancestors of that are added.
 func (s Source) WithAncestors(commits []string, last Source) Source {
-	s.Ancestors = nil
-	add := func(commits []string) {
-		for _, commit := range commits {
-			if !s.descendsFrom(commit) && len(s.Ancestors) < MaxAncestors {
-				s.Ancestors = append(s.Ancestors, short(commit))
-			}
-		}
-	}
-	add(commits)
+	s.Ancestors = abbreviate(commits)
 	if s.Commit == last.Commit || s.descendsFrom(last.Commit) {
-		add(last.Ancestors)
+		s.Ancestors = abbreviate(slices.Concat(s.Ancestors, last.Ancestors))
 	}
 	return s
+}
+
+// abbreviate returns the beginnings of the first [MaxAncestors] different commits.
+func abbreviate(commits []string) (few []string) {
+	for _, commit := range commits {
+		if !slices.Contains(few, short(commit)) && len(few) < MaxAncestors {
+			few = append(few, short(commit))
+		}
+	}
+	return few
 }
 
 // Encode returns the source as JSON.

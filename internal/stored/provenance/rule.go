@@ -31,6 +31,9 @@ const (
 type Facts struct {
 	Last, Now Inputs
 	Kinship   Kinship
+	Standing  Standing
+	// Missable has those of Last.Typed that the root module would miss, unless Now has a value for them.
+	Missable []string
 	// Repeats is true if the apply takes the inputs of the last one. Modules has that one's [Modules.Encode].
 	Repeats bool
 	Modules string
@@ -67,7 +70,7 @@ func Compare(f Facts) Doubt {
 		d.Modules = f.Modules
 	} else {
 		root, files := f.compareRoots(), f.compareFiles()
-		d = Doubt{Differs: cmp.Or(files.Differs, root.Differs), Unproven: cmp.Or(root.Unproven, files.Unproven)}
+		d = Doubt{Differs: cmp.Or(files.Differs, f.missedVariables(), root.Differs), Unproven: cmp.Or(root.Unproven, files.Unproven)}
 	}
 	if f.Edit != "" && (f.Repeats || f.hasSameInputs()) {
 		d.Differs = f.Edit + " has edited the state, and this run has the root module from before that edit: apply the folder that fits the edit, with -f"
@@ -89,12 +92,25 @@ func (f Facts) compareRoots() Doubt {
 		return Doubt{Unproven: "nothing shows that this root follows that of the last apply"}
 	case now.Commit != last.Commit && (f.Kinship == Behind || last.descendsFrom(now.Commit)):
 		return Doubt{Differs: fmt.Sprintf("the checkout is at commit %.8s, an ancestor of the applied commit %.8s", now.Commit, last.Commit)}
+	case f.Standing == Stale:
+		return Doubt{Differs: fmt.Sprintf("the checkout lacks commit %.8s of the trunk, which is applied already, so merge or rebase first", last.Trunk.Commit)}
 	case now.Folder != last.Folder:
 		return Doubt{Unproven: fmt.Sprintf("this run has the folder %q, and the last apply had %q", now.Folder, last.Folder)}
 	case now.Commit == last.Commit || f.Kinship == Related || now.descendsFrom(last.Commit):
 		return Doubt{}
 	}
 	return Doubt{Unproven: fmt.Sprintf("commit %.8s is not known to follow the applied commit %.8s, so it may be of another repository", now.Commit, last.Commit)}
+}
+
+func (f Facts) missedVariables() string {
+	missed := slices.DeleteFunc(slices.Clone(f.Missable), func(name string) bool {
+		_, hasValue := f.Now.Values[name]
+		return hasValue
+	})
+	if len(missed) == 0 {
+		return ""
+	}
+	return "the last apply had a TF_VAR_ variable or a --var for " + plural.Some(missed, maxNamed) + ", and this run has no value"
 }
 
 // compareFiles looks for a variable file of the last apply that is gone. A file whose variables all have their old

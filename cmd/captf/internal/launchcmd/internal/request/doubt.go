@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/cmd/captf/internal/repo"
 	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/internal/stored/provenance"
 	"github.com/captf/captf-runner/runner/launch"
@@ -24,12 +24,9 @@ func (o *Object) judgeSource(in *inputs, last *launch.Record, now *state.Summary
 	}
 	facts := in.sourceFacts(last, d.Reapplies())
 	if d.Op == naming.Apply {
-		source := facts.Now.Source
-		source.Files = in.variableSources // the folder's own are in the record anyway
-		in.Provenance = source.Encode()
+		in.Provenance = in.provenanceOf(facts, last, typedVariables(withShellVariables(o.command, in.shell.taken)))
 	}
 	if facts.Repeats {
-		in.Provenance = last.Provenance
 		o.origin.checkout = checkout{commit: facts.Last.Commit, changed: facts.Last.Changed}
 	}
 	isNew := last == nil && (now == nil || now.Resources == 0)
@@ -42,6 +39,23 @@ func (o *Object) judgeSource(in *inputs, last *launch.Record, now *state.Summary
 	default:
 		in.Doubt = doubt.Encode()
 	}
+}
+
+// provenanceOf returns what an apply records of its source. typed has the variables from the shell or a typed --var.
+func (in inputs) provenanceOf(facts provenance.Facts, last *launch.Record, typed []string) string {
+	source := facts.Now.Source
+	source.Files = in.variableSources // the folder's own are in the record anyway
+	switch {
+	case facts.Repeats && (last.Provenance == "" || last.Folder == ""):
+		return last.Provenance
+	case facts.Repeats:
+		source = provenance.Decode(last.Provenance)
+		source.Typed = append(source.Typed, typed...)
+	case in.folder != nil:
+		source.Typed = in.folder.missable(typed, in)
+	}
+	source.Typed = slices.Compact(slices.Sorted(slices.Values(source.Typed)))
+	return source.Encode()
 }
 
 // sourceFacts gathers what is known of these inputs, and of those in the record of the last apply, which may be nil.
@@ -58,8 +72,10 @@ func (in inputs) sourceFacts(last *launch.Record, repeats bool) provenance.Facts
 	if u := in.folder; u != nil {
 		source.Folder, source.Commit, source.Changed = u.location, u.checkout.commit, u.checkout.changed
 		if source.Commit != "" {
-			source = source.WithAncestors(ancestorsIn(u.dir), f.Last.Source)
-			f.Kinship = kinshipIn(u.dir, source.Commit, f.Last.Commit)
+			source = addKinship(&f, source, u.dir)
+		}
+		if last != nil {
+			f.Missable = slices.DeleteFunc(u.missable(f.Last.Typed, recorded(last)), in.getsFromJob)
 		}
 	}
 	f.Now = in.withValues(source)
@@ -93,38 +109,4 @@ func (in inputs) rootIdentity() string {
 		parts = []string{image, in.Root, in.Module}
 	}
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q", parts)))
-}
-
-// gitSays returns the output of a git command for the repository around dir, or "" if it fails.
-func gitSays(dir string, args ...string) string {
-	out, err := repo.Git(realPath(dir), args...)
-	if err != nil {
-		return ""
-	}
-	return strings.TrimSpace(out)
-}
-
-// ancestorsIn returns the commits before that of a checkout. It reads the parents from the commit itself, because a
-// shallow clone hides them from other commands.
-func ancestorsIn(dir string) (commits []string) {
-	header, _, _ := strings.Cut(gitSays(dir, "cat-file", "commit", "HEAD"), "\n\n")
-	for line := range strings.Lines(header) {
-		if parent, found := strings.CutPrefix(line, "parent "); found {
-			commits = append(commits, strings.TrimSpace(parent))
-		}
-	}
-	return append(commits, strings.Fields(gitSays(dir, "rev-list", "--skip=1", fmt.Sprint("--max-count=", provenance.MaxAncestors), "HEAD", "--"))...)
-}
-
-func kinshipIn(dir, commit, applied string) provenance.Kinship {
-	if applied == "" || applied == commit {
-		return provenance.Unknown
-	}
-	switch gitSays(dir, "merge-base", "--", commit, applied) {
-	case "":
-		return provenance.Unknown
-	case commit:
-		return provenance.Behind
-	}
-	return provenance.Related
 }
