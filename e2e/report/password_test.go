@@ -3,6 +3,7 @@
 package report
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -48,5 +49,54 @@ resource "random_password" "p" {
 				t.Errorf("want %q, and no password:\n%s", row.shown, seen)
 			}
 		})
+	}
+}
+
+func TestFailureHidesWhatTheStateMarks(t *testing.T) {
+	t.Parallel()
+	for _, runtime := range tools.Releases(t) {
+		t.Run(runtime.String(), func(t *testing.T) {
+			t.Parallel()
+			f, _ := harness.ClusterFixture(t, runtime.Runtime)
+			failsQuoting(t, f, "init apply")
+		})
+	}
+	t.Run("another backend", func(t *testing.T) {
+		t.Parallel()
+		failsQuoting(t, harness.New(t, tools.AnyRuntime(t), harness.NewOpaque), "init apply state-pull")
+	})
+}
+
+// failsQuoting runs an apply whose errors quote three secrets that it has made, and a name that only looks like one.
+func failsQuoting(t *testing.T, f *harness.Fixture, steps string) {
+	f.Mirror = tools.Providers(t)
+	f.Write(t, "main.tf", `variable "files" {}
+resource "random_bytes" "a" { length = 12 }
+resource "tls_private_key" "a" { algorithm = "ED25519" }
+resource "random_id" "a" { byte_length = 12 }
+resource "terraform_data" "a" { input = { marked = [sensitive(random_id.a.hex)], secret_name = "db-login" } }
+locals {
+  quoted = [random_bytes.a.hex, split("\n", tls_private_key.a.private_key_pem)[1], terraform_data.a.input.marked[0], terraform_data.a.input.secret_name]
+}
+resource "terraform_data" "tell" {
+  provisioner "local-exec" { command = "echo ${join(" ", slice(local.quoted, 0, 3))} >${var.files}/secrets" }
+}
+resource "local_file" "a" {
+  depends_on = [terraform_data.tell]
+  filename   = "a"
+  source     = "/dev/null/${join(",", local.quoted)}"
+}`)
+	o := f.Must(t, result.ExitFailed, "apply")
+	if o.Steps() != steps || !strings.Contains(o.Result.Error.Tail, "(sensitive),(sensitive),(sensitive),db-login") {
+		t.Errorf("want the steps %q, and only the name\n%s", steps, o)
+	}
+	secrets, err := os.ReadFile(f.Files + "/secrets")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for secret := range strings.FieldsSeq(string(secrets)) {
+		if strings.Contains(o.Raw, secret) {
+			t.Errorf("the result has %s:\n%s", secret, o.Raw)
+		}
 	}
 }

@@ -1,5 +1,5 @@
 // Package envelope reads the top-level fields that say what a state is. Serial and lineage are
-// readable even if OpenTofu has encrypted the rest.
+// readable even if OpenTofu has encrypted the rest. It also recognises the envelope of a value of a dynamic type.
 package envelope
 
 import (

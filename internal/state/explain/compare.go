@@ -5,6 +5,8 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+
+	"github.com/captf/captf-runner/internal/state/envelope"
 )
 
 // compareInstances returns what changed, or nil if nothing did.
@@ -95,7 +97,7 @@ func (c *comparison) objects(p path, before, after any) bool {
 	if !(isB || before == nil) || !(isA || after == nil) || len(b)+len(a) == 0 {
 		return false
 	}
-	if (wrapper(b) || b == nil) && (wrapper(a) || a == nil) {
+	if (envelope.IsWrapper(b) || b == nil) && (envelope.IsWrapper(a) || a == nil) {
 		told := len(c.values)
 		c.compare(p.with(step{key: "value", wrapper: true}), b["value"], a["value"])
 		if len(c.values) == told { // a change of the type is reported only if the value is the same

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/captf/captf-runner/internal/state/envelope"
 )
 
 // guard decides which attributes of an instance are secret.
@@ -115,7 +117,7 @@ func leaves(value any, p path, visit func(path, any)) {
 	switch v := value.(type) {
 	case nil:
 	case map[string]any:
-		wrapped := wrapper(v)
+		wrapped := envelope.IsWrapper(v)
 		for _, key := range slices.Sorted(maps.Keys(v)) {
 			if !wrapped || key == "value" {
 				leaves(v[key], p.with(step{key: key, wrapper: wrapped}), visit)
@@ -130,24 +132,6 @@ func leaves(value any, p path, visit func(path, any)) {
 			visit(p, v)
 		}
 	}
-}
-
-// wrapper reports whether an object looks like an attribute with a dynamic type, which is stored as
-// value and type.
-func wrapper(object map[string]any) bool {
-	_, ok := object["value"]
-	if !ok || len(object) != 2 {
-		return false
-	}
-	kind := object["type"]
-	if list, ok := kind.([]any); ok && len(list) == 2 {
-		kind = list[0]
-	}
-	switch kind {
-	case "string", "number", "bool", "dynamic", "object", "tuple", "list", "map", "set":
-		return true
-	}
-	return false
 }
 
 func indexStep(i int) step { return step{key: fmt.Sprint(i), index: true} }

@@ -9,6 +9,7 @@ import (
 // Object is an object in a state, or what a data source has read.
 type Object struct {
 	Address    string
+	Type       string
 	Deposed    string // the deposed key; empty for the current object at the address
 	Data       bool
 	Attributes json.RawMessage
@@ -18,7 +19,7 @@ type Object struct {
 	// Provider is the address of the object's provider configuration, with or without an instance key.
 	Provider string
 
-	dependencies json.RawMessage
+	dependencies, sensitive json.RawMessage
 
 	// The provider's address, the schema version and the identity schema version, joined for [ChangesFormat] to
 	// compare.
@@ -43,6 +44,7 @@ func Objects(state []byte) (all []Object, err error) {
 			all = append(all, Object{
 				Address: r.addressOf(i), Deposed: i.text("deposed"), Data: r.mode == "data", Attributes: i["attributes"], ProviderInstance: i.text("provider"),
 				Provider: cmp.Or(i.text("provider"), r.fields.text("provider")), dependencies: i["dependencies"],
+				Type: r.fields.text("type"), sensitive: i["sensitive_attributes"],
 				format:      r.fields.text("provider") + i.text("provider") + string(i["schema_version"]) + "/" + cmp.Or(string(i["identity_schema_version"]), "0"),
 				hasIdentity: cmp.Or(string(i["identity"]), "null") != "null",
 			})

@@ -2,31 +2,50 @@ package operation
 
 import (
 	"context"
-	"strings"
 
 	"github.com/captf/captf-runner/internal/runtime"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
-	"github.com/captf/captf-runner/internal/text/redact"
+	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 )
 
 var generatesPassword = lazyregexp.New(`"random_password"`)
 
-// hidePasswords masks the state's generated passwords in the error of a failed command, which may quote one that no plan
-// has shown. It adds a step, so CAPTF's dialect goes without it.
-func (o *Operation) hidePasswords(ctx context.Context, out step.Outcome) {
+// hideStoredSecrets masks the state's secrets in the error of a failed command, which may quote one that no plan has shown.
+// Only a provider makes such a secret. Reading the state may add a step, so CAPTF's dialect goes without it. So does a
+// run in place, which has no result, unless it generates a password.
+func (o *Operation) hideStoredSecrets(ctx context.Context, out step.Outcome) {
 	quotes := (out.Changes || out.Name == step.Plan) && (out.Class == runtime.FailureProvider || out.Class == runtime.FailureConfig)
-	if !quotes || o.Root.MasksAsCAPTF || o.Steps.Stop.Cause() != nil || !o.Root.Mentions(generatesPassword()) {
+	if !quotes || o.Root.MasksAsCAPTF || o.Steps.Stop.Cause() != nil || len(o.Dir.Providers()) == 0 {
 		return
 	}
-	state, _ := o.Recovery.Pull(ctx) // the command's own failure matters more
-	objects, _ := tfstate.Objects(state.Bytes)
-	var passwords []string
+	if o.Dir.IsInPlace() && !o.Root.Mentions(generatesPassword()) {
+		return
+	}
+	objects, _ := o.Objects(ctx) // the command's own failure matters more
+	var secrets []string
 	for _, object := range objects {
-		if strings.Contains(object.Address, "random_password.") {
-			passwords = append(passwords, redact.FromVariables(object.Attributes, func(name string) bool { return name == "result" })...)
+		secrets = append(secrets, object.Secrets()...)
+	}
+	o.Steps.Hide(out, secrets)
+}
+
+// Objects returns what the state has now. It starts the runtime only if the runner cannot read the state itself.
+func (o *Operation) Objects(ctx context.Context) ([]tfstate.Object, error) {
+	if secrets, inSecrets := o.Backend.(backend.Reader); inSecrets {
+		ctx, cancel := timeout.AfterStep(ctx, o.Steps.Stop)
+		defer cancel()
+		stored, _ := secrets.Read(ctx) // the pull has the better error
+		if objects, err := tfstate.Objects(stored); err == nil {
+			return objects, nil
 		}
 	}
-	o.Steps.Hide(out, passwords)
+	defer o.Dir.TrustProviders()()
+	state, err := o.Recovery.Pull(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return tfstate.Objects(state.Bytes)
 }
