@@ -8,9 +8,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/internal/options/runflag"
@@ -82,18 +79,6 @@ func (s *Source) copy() error {
 	s.copied, err = worktree.Copy(from, s.Dir.Tree())
 	s.Dir.Root = s.copied.Dir()
 	return err
-}
-
-// WarnOfWritten warns of files that the run has written into its copy of the root module. Without the runner, Terraform
-// would have written them into the original folder.
-func (s *Source) WarnOfWritten() {
-	if s.copied == nil || unix.Access(s.Root, unix.W_OK) != nil {
-		return
-	}
-	if files := s.copied.Written(); len(files) > 0 {
-		s.Steps.Console.Warn("files were written into the run's copy of the root, and not into "+s.Root+": to keep a file, give it an absolute path",
-			"count", len(files), "files", strings.Join(files[:min(len(files), 10)], ", "))
-	}
 }
 
 func (s *Source) unpack(archive, sub string) error {
