@@ -13,11 +13,6 @@ data "terraform_remote_state" "network" {
   }
 }
 
-# The data source forgets which outputs are sensitive, so a diff would show a password. Use them only through this local.
-locals {
-  outputs = sensitive(data.terraform_remote_state.network.outputs)
-}
-
 output "subnet" {
-  value = cidrsubnet(nonsensitive(local.outputs.network), 8, 1)
+  value = cidrsubnet(data.terraform_remote_state.network.outputs.network, 8, 1)
 }
