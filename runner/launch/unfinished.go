@@ -11,6 +11,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/stored/provenance"
 	"github.com/captf/captf-runner/internal/stored/rootstore"
 	"github.com/captf/captf-runner/internal/stored/tarball"
 	"github.com/captf/captf-runner/runner/naming"
@@ -77,6 +78,11 @@ func (b *booking) keepRecords(ctx context.Context, config rootstore.ConfigSecret
 	}
 	if err := writeApplied(ctx, b.roots, apply, next); err != nil {
 		return err
+	}
+	if next != nil && next.Digest != "" {
+		if err := b.annotateState(ctx, map[string]string{provenance.AnnotationAppliedState: b.set.Version()}); err != nil {
+			return err
+		}
 	}
 	isFirst := apply.StateVersion == "" && len(b.seen.Runs) == 1
 	switch {

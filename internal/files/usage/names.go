@@ -9,6 +9,8 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/captf/captf-runner/internal/files/subpath"
 )
 
 // A provider may take any string for a path, such as the context of an image's build. This file collects all that could
@@ -19,6 +21,7 @@ type names struct {
 	ends      map[string]bool // the known ends of paths whose start is not known
 	written   map[string]bool // the last element of each string in the configuration
 	isPartial bool            // a module, a file or a template was not evaluated
+	roams     bool            // a function reads a file that may be anywhere
 }
 
 func newNames() names {
@@ -60,6 +63,34 @@ func (s *scope) addArgument(kind string, a *hclsyntax.Attribute, value cty.Value
 			s.names.paths[place] = true
 		}
 	}
+}
+
+// addUnlocated records that a function reads a file of whose path only the start is known, which may be "".
+func (s *scope) addUnlocated(file hcl.Expression, start string) {
+	dir, _ := path.Split(start)
+	place, fixed := s.locate(dir)
+	switch {
+	case fixed || isArchivePath(file):
+	case start == "" || !subpath.Contains(s.root, place) && !subpath.Contains(s.dir, place):
+		s.names.roams = true
+	case s.end(file) == "":
+		s.names.paths[place] = true
+	}
+}
+
+// isArchivePath reports whether an expression is an attribute of an archive_file, which reads what its own arguments say.
+func isArchivePath(expr hcl.Expression) bool {
+	reference, diags := hcl.AbsTraversalForExpr(expr)
+	if diags.HasErrors() || len(reference) < 2 {
+		return false
+	}
+	kind, _ := reference[1].(hcl.TraverseAttr)
+	return reference.RootName() == "archive_file" || reference.RootName() == "data" && kind.Name == "archive_file"
+}
+
+// MayReadAnywhere reports whether the configuration starts a program, or reads files at a path that is not known.
+func (u *Usage) MayReadAnywhere() bool {
+	return u.Programs || u.names.roams || slices.ContainsFunc(u.Reads, func(read Read) bool { return read.Path == "" })
 }
 
 // Readers answers who reads a file. Its methods take absolute paths without links.
@@ -138,7 +169,13 @@ func (r *Readers) Excludes(file string) bool {
 // file or to a folder around it.
 func (r *Readers) MayRead(file string) bool {
 	names := r.usage.names
-	if r.usage.Programs || names.isPartial || names.written[filepath.Base(file)] || r.files[file] {
+	return r.usage.Programs || names.isPartial || names.ends[""] || r.LeadsTo(file)
+}
+
+// LeadsTo reports whether anything that was evaluated may lead to the file, or to a folder around it.
+func (r *Readers) LeadsTo(file string) bool {
+	names := r.usage.names
+	if names.written[filepath.Base(file)] || r.files[file] {
 		return true
 	}
 	for place := file; place != filepath.Dir(place); place = filepath.Dir(place) {
@@ -147,7 +184,7 @@ func (r *Readers) MayRead(file string) bool {
 		}
 	}
 	for end := range names.ends {
-		if strings.HasSuffix(filepath.ToSlash(file), end) {
+		if end != "" && strings.HasSuffix(filepath.ToSlash(file), end) {
 			return true
 		}
 	}

@@ -261,7 +261,9 @@ func (s *scope) addTemplate(file hcl.Expression) {
 	}
 	src, _ := s.read(path) // packing it reports the error
 	s.addUnparsed(path, src)
-	s.names.isPartial = s.names.isPartial || readsFile().Match(src)
+	if readsFile().Match(src) {
+		s.names.isPartial, s.names.roams = true, true
+	}
 }
 
 func (s *scope) addFile(at hcl.Range, file hcl.Expression, silent bool) {
@@ -271,6 +273,7 @@ func (s *scope) addFile(at hcl.Range, file hcl.Expression, silent bool) {
 	case whole && start == "":
 	case !whole && !silent:
 		s.names.ends[s.end(file)] = true
+		s.addUnlocated(file, start)
 	case whole:
 		read.Path, read.Fixed = s.resolve(start)
 		s.Reads = append(s.Reads, read)

@@ -81,6 +81,15 @@ func Decode(text string) (s Source) {
 	return s
 }
 
+// DigestFile is the name under which captf launch hands the digest of an apply's inputs to its record, among the Job's
+// files. The digest covers secret values, which whoever may read the Job could otherwise guess at. The name starts with a
+// dot, so the runner does not copy the file into the root module.
+const DigestFile = ".captf.digest"
+
+// AnnotationAppliedState is an annotation of a state's first Secret. It has the chunks.Set.Version that an apply with a
+// digest has left, or that drift checks and refreshes have made of that one. Any other write leaves it behind.
+const AnnotationAppliedState = "captf.io/applied-state"
+
 // Modules maps the name of each downloaded module to a digest of its name and its files.
 type Modules map[string]string
 

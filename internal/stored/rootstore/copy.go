@@ -63,7 +63,12 @@ func (s Store) firstPart(ctx context.Context, slot Slot) (*Copy, *corev1.Secret,
 	case err != nil:
 		return nil, nil, err
 	}
-	return &Copy{Record: first.Annotations[annotationRecord], Origin: first.Annotations[annotationOrigin]}, first, nil
+	return new(Described(first.ObjectMeta)), first, nil
+}
+
+// Described returns the copy whose first Secret has this metadata, without its files.
+func Described(first metav1.ObjectMeta) Copy {
+	return Copy{Record: first.Annotations[annotationRecord], Origin: first.Annotations[annotationOrigin]}
 }
 
 // Write replaces the copy. If it fails it may leave parts of two roots, which

@@ -74,6 +74,8 @@ type Upload struct {
 	Remote bool
 	// Warnings say where the upload differs from what git tracks.
 	Warnings []string
+	// Digest covers the files that can matter to a run, for [Cache.Matches]. It is empty without [Options.WithDigest].
+	Digest string
 }
 
 // Options say more about what a Job needs.
@@ -93,6 +95,8 @@ type Options struct {
 	// variable file and what an archive_file excludes, if git does not track it and it cannot be left out, unless
 	// Include, Listed, Given or Settings names that very file.
 	ForApply bool
+	// WithDigest asks for [Upload.Digest].
+	WithDigest bool
 	// Given has the paths of the files whose content the Job gets anyway, as Variables.
 	Given []string
 	// Settings has the paths of the files of --backend-config, whose content the Job gets as flags.
@@ -125,6 +129,11 @@ func (o Options) Pack(dir string) (Upload, error) {
 	u.UsesWorkspace = found.usage.Workspace
 	if found.repository != "" {
 		u.Repository = within(found.root, found.repository)
+	}
+	if o.WithDigest { // before the files are packed, so that an edit in between counts as a change
+		if u.Digest, err = found.digest(o); err != nil {
+			return Upload{}, err
+		}
 	}
 	if found.plain() {
 		u.Files, err = found.contents()

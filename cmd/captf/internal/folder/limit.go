@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/repo"
+	"github.com/captf/captf-runner/internal/files/gittop"
 	"github.com/captf/captf-runner/internal/files/subpath"
 	"github.com/captf/captf-runner/internal/text/shell"
 )
@@ -18,8 +19,15 @@ type limit struct {
 	typed []string // what a person has named: the paths of Options.Include, and a root that lies outside top
 }
 
-func limitOf(root string, o Options) limit {
-	l := limit{top: repo.Limit(root, o.StackDir)}
+// limitKey has all on which [repo.Limit] depends.
+type limitKey struct {
+	top, stackDir string
+	isInStackDir  bool
+}
+
+func (c *Cache) limitOf(root string, o Options) (l limit) {
+	key := limitKey{gittop.Of(root), o.StackDir, subpath.Contains(o.StackDir, root)}
+	l.top, _ = c.limits.get(key, func() (string, error) { return repo.Limit(root, o.StackDir), nil })
 	if !subpath.Contains(l.top, root) {
 		l.typed = append(l.typed, root)
 	}

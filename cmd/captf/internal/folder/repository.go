@@ -77,33 +77,39 @@ func (t *tree) addTracked(dir string) (fits bool, err error) {
 		return false, nil
 	}
 	maps.Copy(t.entries, more.entries)
+	t.around = dir
 	return true, nil
 }
 
-// trackedAround returns the top of the repository in which dir is, and its files and submodules. There are none if git is
-// missing or tracks nothing in dir: the repository may then be an unrelated one, such as a home directory.
-func trackedAround(dir string) (top string, files map[string]bool) {
-	top = gittop.Of(dir)
-	var list string
-	// Only the second listing is sure to have a submodule that is not checked out.
-	for _, mode := range []string{"--recurse-submodules", "--cached"} {
-		names, err := repo.Git(dir, "ls-files", "-z", mode)
-		if err != nil {
-			return "", nil
+// index is what git tracks in a repository.
+type index struct {
+	top     string
+	files   map[string]bool // the files and submodules
+	folders map[string]bool // the folders above those
+}
+
+// indexAround returns the index of the repository in which dir is. It is zero if git is missing or tracks nothing in dir:
+// the repository may then be an unrelated one, such as a home directory.
+func (c *Cache) indexAround(dir string) index {
+	top := gittop.Of(dir)
+	known, err := c.indexes.get(top, func() (index, error) {
+		files := map[string]bool{}
+		// Only the second listing is sure to have a submodule that is not checked out.
+		for _, mode := range []string{"--recurse-submodules", "--cached"} {
+			names, err := repo.Git(dir, "ls-files", "-z", mode)
+			if err != nil {
+				return index{}, err
+			}
+			for name := range strings.FieldsFuncSeq(names, func(r rune) bool { return r == 0 }) {
+				files[filepath.Join(top, name)] = true
+			}
 		}
-		list += names
+		return index{top, files, foldersOf(files)}, nil
+	})
+	if err != nil || !known.folders[dir] && !known.files[dir] {
+		return index{}
 	}
-	files = map[string]bool{}
-	related := false
-	for name := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == 0 }) {
-		file := filepath.Join(top, name)
-		files[file] = true
-		related = related || subpath.Contains(dir, file)
-	}
-	if !related {
-		return "", nil
-	}
-	return top, files
+	return known
 }
 
 // foldersOf returns every folder above one of the files.

@@ -32,8 +32,11 @@ const (
 
 // tree is what a root needs from the disk. Its paths are absolute, and lead through no link.
 type tree struct {
+	cache          *Cache
 	root           string
 	entries        map[string]entry
+	needed         map[string]entry // the entries without those that are taken only because git tracks them
+	around         string           // the folder whose tracked files were added, if any
 	above, omitted []string
 	modules        map[string]bool // the directories of the modules that were examined
 	rules          map[string]ignore.Rules
@@ -57,7 +60,8 @@ type entry struct {
 	target string // the target, if the entry is a symbolic link
 }
 
-func gather(dir string, o Options) (*tree, error) {
+// gatherNeeds finds what the root module in dir needs, without the rest of its repository.
+func (c *Cache) gatherNeeds(dir string, o Options) (*tree, error) {
 	dir, err := filepath.Abs(dir)
 	if err == nil {
 		dir, err = filepath.EvalSymlinks(dir) // as the kernel does before it follows a ..
@@ -69,10 +73,10 @@ func gather(dir string, o Options) (*tree, error) {
 		_, onlyTerragrunt := terragrunt.Check(dir, nil)
 		return nil, cmp.Or(err, onlyTerragrunt, errors.New("it has no .tf, .tf.json, .tofu or .tofu.json file"))
 	}
-	t := &tree{root: dir, entries: map[string]entry{}, modules: map[string]bool{}, rules: map[string]ignore.Rules{}, unused: map[string]bool{}}
-	t.workTree, t.tracked = trackedAround(dir)
-	t.trackedDirs = foldersOf(t.tracked)
-	t.limit = limitOf(dir, o)
+	t := &tree{cache: c, root: dir, entries: map[string]entry{}, modules: map[string]bool{}, rules: map[string]ignore.Rules{}, unused: map[string]bool{}}
+	known := c.indexAround(dir)
+	t.workTree, t.tracked, t.trackedDirs = known.top, known.files, known.folders
+	t.limit = c.limitOf(dir, o)
 	if t.usage, err = usage.Of(usage.Source{Dir: dir, Variables: o.Variables, Unknown: o.Unknown}); err != nil {
 		return nil, err
 	}
@@ -89,6 +93,13 @@ func gather(dir string, o Options) (*tree, error) {
 	if err == nil {
 		err = t.addReadThroughLinks()
 	}
+	t.needed = maps.Clone(t.entries)
+	return t, err
+}
+
+// gather finds all that is uploaded for the root module in dir, and checks it.
+func gather(dir string, o Options) (*tree, error) {
+	t, err := new(Cache).gatherNeeds(dir, o)
 	if err == nil && o.Repository && !t.staysAtTop(o.Name) {
 		err = t.addRepository()
 	}

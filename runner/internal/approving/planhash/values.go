@@ -6,6 +6,7 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
+	"github.com/captf/captf-runner/internal/files/reach"
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/runner/internal/plan"
 )
@@ -16,7 +17,7 @@ import (
 // sensitive variable that is probably a credential, which each run may get anew. A sensitive variable counts as a
 // credential if a provider block uses it, or if nothing mentions it. It is added all the same if a provisioner reads
 // it.
-func (r Run) addValues(l Lasting, p *tfjson.Plan, mentioned mentions, except map[string]bool) error {
+func (r Run) addValues(l Lasting, p *tfjson.Plan, mentioned reach.Mentions, except map[string]bool) error {
 	ephemeral, err := r.Root.Ephemeral()
 	if err != nil {
 		return err
@@ -29,7 +30,7 @@ func (r Run) addValues(l Lasting, p *tfjson.Plan, mentioned mentions, except map
 		}
 	}
 	for name, variable := range p.Variables {
-		login := r.Root.Module.Variables[name].Sensitive && (slices.Contains(ofProviders, "var."+name) || !mentioned.has("var."+name))
+		login := r.Root.Module.Variables[name].Sensitive && (slices.Contains(ofProviders, "var."+name) || !mentioned.Has("var."+name))
 		if variable != nil && !slices.Contains(ephemeral, name) && (!login || l.refersTo("var."+name)) {
 			values["var."+name] = variable.Value
 		}

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/files/reach"
 	"github.com/captf/captf-runner/internal/options/passenv"
-	"github.com/captf/captf-runner/runner/internal/preparing/reach"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
 )

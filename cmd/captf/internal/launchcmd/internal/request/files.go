@@ -30,6 +30,8 @@ func (e Env) inputs(o *Options) (in inputs, err error) {
 		return in, err
 	}
 	in.usesRecord = !o.keepNothing
+	in.namesSpot = o.isGiven("spot")
+	in.dropsPolicy = o.policy == noPolicy
 	in.call = launch.Root{Outputs: o.outputs, SensitiveOutputs: o.sensitive}
 	// only the runner can read the module of --root, so assume that it may have a backend
 	in.OwnBackend = o.root != ""

@@ -40,6 +40,7 @@ type inputs struct {
 	variableSources []provenance.File
 	shell           shellVariables
 	cliConfig       []byte
+	recordedDigest  string // see [inputs.digest]
 	// namesSpot is true if the command line has --spot, also with the value false.
 	namesSpot bool
 	// addsBackendConfig is true if the record stands in for the stack file's backend-config, to which a typed one adds.
@@ -79,6 +80,7 @@ func recorded(r *launch.Record) inputs {
 		delete(in.root, file)
 	}
 	delete(in.root, r.CLIConfig)
+	delete(in.root, provenance.DigestFile) // it stays among the files if an older launcher has written the record
 	if in.calls() {
 		in.call, _ = launch.RenderedRoot(in.root)
 		in.call.Declared = slices.DeleteFunc(in.call.Declared, func(name string) bool { return slices.Contains(r.Omitted, name) })
@@ -356,6 +358,9 @@ func (in inputs) job() (launch.Template, map[string][]byte, error) {
 	}
 	if in.CLIConfig != "" {
 		files[in.CLIConfig] = in.cliConfig
+	}
+	if in.recordedDigest != "" {
+		files[provenance.DigestFile] = []byte(in.recordedDigest)
 	}
 	// If there are no files of the user, nothing secret would be stored, so keep the Job's root module for captf debug.
 	in.KeepRoot = in.KeepRoot || (in.KeepApplied && len(files) == 0)

@@ -110,6 +110,7 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 		o.origin.checkout = in.folder.checkout
 	}
 	o.judgeSource(&in, applied, now)
+	in.recordedDigest = in.digest(o.desired)
 	o.origin.command = withShellVariables(o.command, in.shell.taken).Encode()
 	o.fromShell = in.shell.taken
 	if applied != nil {
@@ -212,8 +213,6 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	if err != nil {
 		return nil, err
 	}
-	given.namesSpot = o.isGiven("spot")
-	given.dropsPolicy = o.policy == noPolicy
 	given.shell = readShell(ctx, client.CoreV1().Secrets(namespace))
 	stacks := inventory.Namespace{Client: client, Name: namespace, Captf: e.Name()}
 	id, err := e.identity(ctx, stacks, arg, o.cluster, o.op == naming.Apply || o.op == naming.Plan, given.OwnBackend)
@@ -232,9 +231,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 		roots := rootstore.Store{Secrets: client.CoreV1().Secrets(namespace), Object: id}
 		found.recordedPolicy = func(last *launch.Record) (string, error) { return recordedPolicy(ctx, roots, last) }
 	}
-	if cmdline.Supplied(o.flags.Lookup("policy")) > 0 {
-		found.policyFile = o.stackFile()
-	}
+	found.policyFile = o.policyFile()
 	if o.dir != "" {
 		if err := e.checkCloud(id, arg, o.dir, given.folder.module); err != nil {
 			return nil, err

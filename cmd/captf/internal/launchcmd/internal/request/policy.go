@@ -12,6 +12,14 @@ import (
 // noPolicy is the value of --policy that drops the policy of the last apply. No Job gets this word.
 const noPolicy = "none"
 
+// policyFile returns the stack file if --policy has come from there, and otherwise "".
+func (o *Options) policyFile() string {
+	if cmdline.Supplied(o.flags.Lookup("policy")) == 0 {
+		return ""
+	}
+	return o.stackFile()
+}
+
 // takePolicy gives a plan or an apply the policy of the last apply, the parameter recorded, unless the command line has
 // --policy. It returns what the user has to know about a policy that differs from the recorded one, or "". file
 // names the stack file if --policy has come from there.

@@ -66,13 +66,9 @@ func (o *Options) Request(ctx context.Context, e Env, arg string) (*Request, err
 	if err := o.clearPlanJSON(); err != nil {
 		return nil, err
 	}
-	if err := cmdline.CheckNotEmpty(o.flags); err != nil {
+	if err := o.checkFlags(); err != nil {
 		return nil, err
 	}
-	if err := o.checkPaths(); err != nil {
-		return nil, err
-	}
-	o.typedInclude = slices.Clone(o.include[cmdline.Supplied(o.flags.Lookup("include")):]) // the stack file's come first
 	if err := o.checkCLIArgs(e.Terminal); err != nil {
 		return nil, err
 	}
@@ -97,6 +93,18 @@ func (o *Options) Request(ctx context.Context, e Env, arg string) (*Request, err
 		return nil, err
 	}
 	return r, nil
+}
+
+// checkFlags refuses empty values and redirected paths, and notes which paths of --include a person has typed.
+func (o *Options) checkFlags() error {
+	if err := cmdline.CheckNotEmpty(o.flags); err != nil {
+		return err
+	}
+	if err := o.checkPaths(); err != nil {
+		return err
+	}
+	o.typedInclude = slices.Clone(o.include[cmdline.Supplied(o.flags.Lookup("include")):]) // the stack file's come first
+	return nil
 }
 
 // useStackFile gives the object the rules for a stack that the stack file lists. They need the record of the last apply,

@@ -104,30 +104,9 @@ func (u *upload) pack(in inputs) error {
 		return nil
 	}
 	o := u.options
-	dir, err := filepath.Abs(o.dir)
-	if err == nil {
-		dir, err = filepath.EvalSymlinks(dir)
-	}
+	dir, packing, err := u.packing(in)
 	if err != nil {
-		return unread("-f "+o.dir, err)
-	}
-	listed := slices.DeleteFunc(slices.Clone(o.include), func(path string) bool { return slices.Contains(o.typedInclude, path) })
-	packing := folder.Options{
-		Repository: true, Listed: listed, Include: o.typedInclude, StackDir: o.stackDir(),
-		Unknown: passenv.Variables(in.PassEnv), Name: cmp.Or(o.folderName, filepath.Base(dir)), ForApply: o.plansOrApplies(),
-	}
-	for _, arg := range o.backendConfig {
-		if !strings.Contains(arg, "=") {
-			packing.Settings = append(packing.Settings, arg)
-		}
-	}
-	for _, v := range o.variables {
-		if v.isFile {
-			packing.Given = append(packing.Given, v.arg)
-		}
-	}
-	for _, name := range in.VarFiles {
-		packing.Variables = append(packing.Variables, root.VarFile{Name: name, Content: in.variables[name]})
+		return err
 	}
 	packed, err := packing.Pack(o.dir)
 	if err != nil {
@@ -162,6 +141,38 @@ func (u *upload) pack(in inputs) error {
 		u.say("warning: -f: this apply is not recorded, so later runs need its flags again: %s would be kept with the folder; move it out, or name it in .terraformignore", file)
 	}
 	return nil
+}
+
+// packing returns the absolute path of the folder, and the options with which it is packed for these inputs.
+func (u *upload) packing(in inputs) (dir string, packing folder.Options, err error) {
+	o := u.options
+	dir, err = filepath.Abs(o.dir)
+	if err == nil {
+		dir, err = filepath.EvalSymlinks(dir)
+	}
+	if err != nil {
+		return "", packing, unread("-f "+o.dir, err)
+	}
+	listed := slices.DeleteFunc(slices.Clone(o.include), func(path string) bool { return slices.Contains(o.typedInclude, path) })
+	packing = folder.Options{
+		Repository: true, Listed: listed, Include: o.typedInclude, StackDir: o.stackDir(),
+		Unknown: passenv.Variables(in.PassEnv), Name: cmp.Or(o.folderName, filepath.Base(dir)), ForApply: o.plansOrApplies(),
+		WithDigest: o.op == naming.Apply,
+	}
+	for _, arg := range o.backendConfig {
+		if !strings.Contains(arg, "=") {
+			packing.Settings = append(packing.Settings, arg)
+		}
+	}
+	for _, v := range o.variables {
+		if v.isFile {
+			packing.Given = append(packing.Given, v.arg)
+		}
+	}
+	for _, name := range in.VarFiles {
+		packing.Variables = append(packing.Variables, root.VarFile{Name: name, Content: in.variables[name]})
+	}
+	return dir, packing, nil
 }
 
 // checkName checks whether the root module's folder gets another name in the Job than it had in the last apply.

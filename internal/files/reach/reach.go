@@ -1,6 +1,6 @@
 // Package reach tells whether the strings in a module show exactly which files outside the root module it reads. Only
-// then may the plan hash and the digest of a git checkout leave out other files. The package also finds the paths below
-// ~ that a module names.
+// then may the plan hash, or the digest of a git checkout or an upload, leave out other files. The package also tells which
+// files of its own folder a module mentions, and finds the paths below ~ that it names.
 package reach
 
 import (
