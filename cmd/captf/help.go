@@ -26,7 +26,7 @@ var examples = map[string][]string{
 	"output":        {"output prod", "output prod vpc_id --raw"},
 	"plan":          {"launch plan prod -f envs/prod", "plan show prod"},
 	"plan show":     {"plan show prod", "plan show prod --hash HASH -o markdown", "plan show prod --drift"},
-	"stacks":        {"stacks", "stacks -o json"},
+	"stacks":        {"stacks", "stacks --changed -o json"},
 	"state":         {"state ls", "state show prod", "launch exec prod -- state list"},
 	"state backup":  {"state backup prod"},
 	"state backups": {"state backups prod"},

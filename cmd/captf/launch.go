@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -26,6 +27,7 @@ func (a *app) newLaunchCommand() *cobra.Command {
 		// Test only standard input, so that a destroy still asks when its output is piped, as with 2>&1 | tee.
 		Terminal:   cmdline.Keyboard(a.streams.In),
 		Interrupts: interrupts,
+		Among:      a.among,
 		Poll:       a.poll,
 		Listed:     func() *stackfile.Stack { return a.listed },
 		Output:     a.outputFor,
@@ -40,8 +42,13 @@ func (a *app) newLaunchCommand() *cobra.Command {
 	c.PersistentPreRun = func(c *cobra.Command, _ []string) {
 		if a.interrupts == nil {
 			signal.Notify(interrupts, os.Interrupt, syscall.SIGTERM)
+			c.SetContext(context.WithoutCancel(c.Context()))
 		}
-		c.SetContext(context.WithoutCancel(c.Context()))
+	}
+	for _, operation := range c.Commands() {
+		if _, op := stackfile.Declared(operation.Annotations); slices.Contains(takingSeveral, op) {
+			allowSeveral(operation, op, func(c *cobra.Command) error { return a.launchSeveral(c, interrupts) })
+		}
 	}
 	return c
 }

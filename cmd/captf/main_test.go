@@ -27,6 +27,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
 		main()
 	}
+	_ = os.Setenv("KUBECONFIG", os.DevNull) // a command that loses its --kubeconfig must not reach the developer's cluster
 	os.Exit(kubetest.Run(m))
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd"
 	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
 	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
@@ -25,6 +26,11 @@ type app struct {
 	// poll and interrupts are those of launchcmd.Env. Without interrupts, a launch takes the signals of the process.
 	poll       time.Duration
 	interrupts chan os.Signal
+
+	args []string // the command line, without the program's name
+	// among and shared are nil, unless the app is for one of the stacks of a [batch].
+	among  *launchcmd.Among
+	shared *shared
 
 	stackFile string           // the value of --stack-file
 	file      *stackfile.File  // nil unless the command has taken flags from a stack file
@@ -102,16 +108,28 @@ func (a *app) run(ctx context.Context, args []string) int {
 		fmt.Fprintf(a.streams.ErrOut, "%s: nothing was started, because the word launch is missing. Run:\n  %s\n", a.name, table.Printable(relaunch.Typed(a.name, meant)))
 		return cmdline.ExitUsage
 	}
+	c, err := a.execute(ctx, root, args)
+	return reportError(a.streams.ErrOut, c, err)
+}
+
+// execute runs one command line in the app's tree of commands, and returns the command that it has called.
+func (a *app) execute(ctx context.Context, root *cobra.Command, args []string) (*cobra.Command, error) {
 	c, _, _ := root.Find(args)
 	args, err := withDoubleDashes(root, args)
 	if err == nil {
 		args, err = a.withStackFile(c, args)
 	}
 	if err == nil {
+		a.args = args
 		root.SetArgs(append([]string{}, args...)) // never pass nil, for which cobra would use os.Args
 		c, err = root.ExecuteContextC(ctx)
 	}
-	return cmdline.Report(a.streams.ErrOut, c.CommandPath(), c.UseLine(), err, withAdvice)
+	return c, err
+}
+
+// reportError prints the error of a command, if it has one, and returns its exit code.
+func reportError(w io.Writer, c *cobra.Command, err error) int {
+	return cmdline.Report(w, c.CommandPath(), c.UseLine(), err, withAdvice)
 }
 
 // exactArgs returns a check that a command has exactly n arguments. The parameter what describes the wanted arguments

@@ -22,6 +22,9 @@ const withoutFile = "--" + cmdline.StackFileFlag + "=" + cmdline.NoStackFile
 
 // readStackFile returns the file that the value of --stack-file chooses, or nil if there is none.
 func (a *app) readStackFile(named string) (*stackfile.File, error) {
+	if a.shared != nil {
+		return a.shared.file, nil
+	}
 	if named == cmdline.NoStackFile {
 		return nil, nil
 	}
@@ -73,6 +76,9 @@ func (a *app) withStackFile(c *cobra.Command, args []string) ([]string, error) {
 	if use == "" || parsed.ParseFlags(rest) != nil || parsed.Flags().NArg() == 0 || cmdline.CheckNotEmpty(parsed.Flags()) != nil {
 		return args, nil // the command reports what is wrong, or prints its help
 	}
+	if wantsTable(parsed.Flags()) {
+		return args, nil // each stack gets a command line of its own
+	}
 	file, err := a.readStackFile(trial.stackFile)
 	if file == nil {
 		return args, err
@@ -102,6 +108,9 @@ func (a *app) withStackFile(c *cobra.Command, args []string) ([]string, error) {
 		cmdline.MarkSupplied(c.Flag(name), value)
 	}
 	a.file, a.typed = file, trial.programs().captf
+	if a.among != nil && a.among.Survey != nil {
+		return slices.Concat(supplied, args), nil // the note is for a stack that is launched
+	}
 	if a.listed != nil {
 		note = "using " + file.Path + ": " + strings.Join(trial.choices(stack, command), ", ")
 	}

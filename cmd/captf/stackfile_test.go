@@ -350,7 +350,7 @@ func TestStackFileAsPeopleSaveIt(t *testing.T) {
 	}
 	var listed []stackView
 	program{}.run(t, "stacks", "-o", "json").decode(t, &listed)
-	if !slices.Equal(listed, []stackView{{"stage", "", "infra-stage"}, {"prod", "prod", "infra-prod"}, {Name: "no"}, {Name: "1.10"}}) {
+	if got := fmt.Sprint(listed); got != "[{stage  infra-stage infra [] } {prod prod infra-prod infra [] } {no   /src [] } {1.10   infra [] }]" {
 		t.Errorf("the stacks are %+v", listed)
 	}
 }

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
+	"github.com/captf/captf-runner/cmd/captf/internal/schedule"
 	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/text/shell"
@@ -22,30 +24,75 @@ type stackView struct {
 	Name      string `json:"name"`
 	Context   string `json:"context"`
 	Namespace string `json:"namespace"`
+	// Folder is the key file, or else root or module.
+	Folder string   `json:"folder"`
+	Reads  []string `json:"reads"`
+	// Change says why the stack counts as changed, with --changed.
+	Change string `json:"change,omitempty"`
 }
 
 func (a *app) newStacksCommand() *cobra.Command {
-	out := &output{}
+	out, onlyChanged := &output{}, false
 	c := &cobra.Command{
-		Use: "stacks", Short: "List the stacks of " + stackfile.Name + " in its order, without asking a cluster",
+		Use: "stacks", Short: "List the stacks of " + stackfile.Name + ", each after those that it reads; only --changed asks a cluster",
 		Args: exactArgs(0, "no argument"), ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(*cobra.Command, []string) error {
+		RunE: func(c *cobra.Command, _ []string) error {
 			file, err := a.readStackFile(a.stackFile)
 			if file == nil {
 				return cmp.Or(err, cmdline.Usagef("there is no %s in this folder, or above it in its repository", stackfile.Name))
 			}
 			a.note("using " + file.Path)
 			var views []stackView
-			var rows [][]string
 			for _, s := range file.Stacks {
-				v := stackView{s.Name, s.Value("context"), s.Value("namespace")}
-				views, rows = append(views, v), append(rows, []string{v.Name, v.Context, v.Namespace})
+				views = append(views, stackView{
+					Name: s.Name, Context: s.Value("context"), Namespace: s.Value("namespace"),
+					Folder: cmp.Or(s.Value("file"), s.Value("root"), s.Value("module")), Reads: append([]string{}, s.Reads()...),
+				})
 			}
-			return a.print(out, views, func() error { return a.list(out, []string{"STACK", "CONTEXT", "NAMESPACE"}, rows, "") })
+			if onlyChanged {
+				views, err = a.changedAmong(c, file, views)
+			}
+			if err != nil {
+				return err
+			}
+			return a.print(out, views, func() error { return a.stackTable(out, views, onlyChanged) })
 		},
 	}
+	c.Flags().BoolVar(&onlyChanged, "changed", false, "list only the stacks that have changed since their last apply")
 	out.listFlags(c)
 	return c
+}
+
+func (a *app) stackTable(out *output, views []stackView, withChange bool) error {
+	heading := []string{"STACK", "CONTEXT", "NAMESPACE", "FOLDER", "READS"}
+	if withChange {
+		heading = append(heading, "CHANGE")
+	}
+	var rows [][]string
+	for _, v := range views {
+		rows = append(rows, []string{v.Name, v.Context, v.Namespace, v.Folder, strings.Join(v.Reads, ","), v.Change}[:len(heading)])
+	}
+	return a.list(out, heading, rows, "no stack has changed")
+}
+
+// changedAmong returns the views of the stacks that launch plan --changed would plan. views has all stacks of the file.
+func (a *app) changedAmong(c *cobra.Command, file *stackfile.File, views []stackView) ([]stackView, error) {
+	ch := &choice{op: naming.Plan, file: file, onlyChanged: true, concurrency: defaultConcurrency}
+	if err := cmp.Or(ch.takeNames(nil, false), ch.takeFlags(c, a.args, false)); err != nil {
+		return nil, err
+	}
+	ch.flags = ch.global
+	signals := make(chan os.Signal, 1)
+	defer context.AfterFunc(c.Context(), func() { signals <- os.Interrupt })()
+	b := a.newBatch(ch)
+	b.run(c.Context(), signals, func(_ context.Context, t task) event { return t.reaches(schedule.Done, row{Detail: t.change}) })
+	if b.exitCode() != cmdline.ExitOK {
+		return nil, errors.New("it is not known which stacks have changed")
+	}
+	for i, r := range b.rows {
+		views[i].Change = r.Detail
+	}
+	return slices.DeleteFunc(views, func(v stackView) bool { return v.Change == "" }), nil
 }
 
 // statusOfFile prints the status of each stack of a file, and then of the live stacks in its namespaces that it does not

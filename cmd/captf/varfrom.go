@@ -73,7 +73,7 @@ func (a *app) at(stack string) *app {
 		return cmp.Or(cmp.Or(a.file.Stack(stack), &a.file.Unlisted).Value(key), typed)
 	}
 	there := a.trial()
-	there.now, there.getenv = a.now, a.getenv
+	there.now, there.getenv, there.shared = a.now, a.getenv, a.shared
 	there.flags = new(*a.flags)
 	there.flags.overrides.CurrentContext = choose(clientcmd.FlagContext)
 	there.flags.overrides.Context.Namespace = choose(clientcmd.FlagNamespace)

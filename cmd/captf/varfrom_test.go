@@ -73,8 +73,8 @@ func TestReaderWaitsForARunningApply(t *testing.T) {
 	impatient.interrupts <- os.Interrupt
 	impatient.ends(3, "no job was created")
 	app.awaitText("waiting for net")
-	net.end("net", applied("new"))
-	if files := app.end("app", applied("b")); !strings.Contains(files, `{"id":"new"}`) {
+	net.end("net", setsID("new"))
+	if files := app.end("app", setsID("b")); !strings.Contains(files, `{"id":"new"}`) {
 		t.Errorf("the reader has got %q", files)
 	}
 	net.ends(0)

@@ -87,8 +87,12 @@ func (c *command) ends(code int, texts ...string) ended {
 
 func (c *command) await(what string, done func() bool) {
 	c.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		hasEnded := len(c.code) > 0
+		if done() {
+			return
+		}
+		if hasEnded || time.Now().After(deadline) {
 			c.Fatalf("still waiting for %s:\n%s%s", what, &c.out, &c.err)
 		}
 	}
@@ -160,7 +164,7 @@ func (w *workshop) check(err error) {
 // withID returns outputs as a state has them.
 func withID(id string) string { return `{"id":{"type":"string","value":"` + id + `"}}` }
 
-// applied is the end of an apply that has changed the output id.
-func applied(id string) jobtest.End {
+// setsID is the end of an apply that has changed the output id.
+func setsID(id string) jobtest.End {
 	return jobtest.End{Message: `{"version":1,"op":"apply","changes":{"add":1,"outputChanges":1},"error":null}`, Serial: 1, Outputs: withID(id)}
 }

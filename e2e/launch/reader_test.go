@@ -16,7 +16,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// The reader is in another namespace, and has only the rights that docs/state.md names.
+// The reader is in another namespace, and has only the rights that docs/reference/stacks.md names.
 func TestReaderOfTheGuideShowsNoPassword(t *testing.T) {
 	eachRuntime(t, `
 output "network" { value = "10.0.0.0/16" }

@@ -1,4 +1,4 @@
-# A root module that reads the outputs of another stack in the same namespace. See docs/state.md.
+# A root module that reads the outputs of another stack in the same namespace. See docs/reference/stacks.md.
 
 variable "suffix" {
   description = "The end of the name of the other stack's Secret, after tfstate-default-."

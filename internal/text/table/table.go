@@ -162,8 +162,11 @@ func Stamp(t time.Time) string {
 // Colourful reports whether w is a terminal whose user has not turned colours off.
 func Colourful(w io.Writer) bool { return Terminal(w) && os.Getenv("NO_COLOR") == "" }
 
-// Terminal reports whether w is a terminal.
+// Terminal reports whether w is a terminal, or a part of one: a writer whose method Screen returns a terminal.
 func Terminal(w io.Writer) bool {
+	if part, isPart := w.(interface{ Screen() io.Writer }); isPart {
+		w = part.Screen()
+	}
 	file, ok := w.(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))
 }

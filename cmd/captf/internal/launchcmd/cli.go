@@ -6,6 +6,7 @@
 package launchcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -42,6 +43,8 @@ type Env struct {
 	Listed func() *stackfile.Stack
 	// Output reads the output of another stack, for --var-from. Its error is [Changing] if it has to be asked again.
 	Output func(context.Context, stackfile.Reading) (state.Output, error)
+	// Among is nil, unless the launch is one of several that a command makes.
+	Among *Among
 	// Poll is how long a command waits between two looks at its Job; 0 means 2 seconds.
 	Poll time.Duration
 }
@@ -107,12 +110,16 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed, 
 
 func (e Env) newOp(op naming.Op, text string) *cobra.Command {
 	options := request.NewOptions(op)
+	parse := options.Request
+	if e.Among != nil {
+		parse = e.Among.parser(options)
+	}
 	c := &cobra.Command{
 		Use:         string(op) + " STACK",
 		Annotations: stackfile.LaunchAnnotations(op),
 		Short:       text,
 		Args:        oneArg("one STACK, such as prod"),
-		RunE:        e.command(options.Request),
+		RunE:        e.command(parse),
 	}
 	if op == naming.Apply || op == naming.Destroy {
 		c.Long = text + "\n\n" + aboutAsking
@@ -161,15 +168,23 @@ func (e Env) forRequest(ctx context.Context, screen *display.Screen) request.Env
 	return request.Env{Name: e.Name, Connect: e.Connect, Terminal: e.Terminal, Listed: e.Listed(), Output: e.outputReader(ctx, screen), Say: screen.Once}
 }
 
+func (e Env) follow(ctx context.Context, screen *display.Screen, req *request.Request) (err error) {
+	among := cmp.Or(e.Among, &Among{})
+	among.Report, err = follow.Run(ctx, follow.Env{
+		Screen: screen, In: e.In, Terminal: e.Terminal, Interrupts: e.Interrupts, Poll: e.Poll, Ask: among.Ask, Answered: among.Answered,
+	}, req)
+	return err
+}
+
 // command returns the body of a command: it turns its one argument into a request, and carries that out.
 // The error has an exit code, and the command also fails if its result could not be printed.
-func (e Env) command(parse func(context.Context, request.Env, string) (*request.Request, error)) func(*cobra.Command, []string) error {
+func (e Env) command(parse parser) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) error {
 		out := &cmdline.Output{To: e.Out}
 		screen := &display.Screen{Out: out, Err: e.Err, Captf: e.Name, Stack: e.stackNamer(c.Context(), args[0])}
 		req, err := parse(c.Context(), e.forRequest(c.Context(), screen), args[0])
-		if err == nil {
-			err = follow.Run(c.Context(), follow.Env{Screen: screen, In: e.In, Terminal: e.Terminal, Interrupts: e.Interrupts, Poll: e.Poll}, req)
+		if err == nil && req != nil {
+			err = e.follow(c.Context(), screen, req)
 		}
 		err = failed(err)
 		if out.Err == nil || errors.Is(err, out.Err) {

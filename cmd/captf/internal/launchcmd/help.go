@@ -23,14 +23,17 @@ var examples = map[string][]string{
 		"launch apply prod -f envs/prod --image IMAGE --env-from-secret cloud",
 		"launch apply prod -f envs/prod --var-file prod.tfvars",
 		"launch apply prod -f envs/prod --approve HASH",
+		"launch apply --changed",
+		"launch apply --approve network=HASH --approve app=HASH",
 	},
 	"plan": {
 		"launch plan prod -f envs/prod --image IMAGE --env-from-secret cloud",
 		"launch plan prod -f envs/prod --var replicas=3",
 		"launch plan prod --destroy",
+		"launch plan --changed -o markdown",
 	},
 	"refresh": {"launch refresh prod", "launch refresh prod --target module.network"},
-	"drift":   {"launch drift prod", "launch drift prod --fail-on-drift"},
+	"drift":   {"launch drift prod", "launch drift --all --fail-on-drift"},
 	"destroy": {"launch destroy prod", "launch destroy prod --approve HASH"},
 	"recover": {"launch recover prod", "launch recover prod --on-unknown stop"},
 	"restore": {"launch restore prod --backup NAME"},
@@ -49,13 +52,13 @@ var flagGroups = []struct {
 	title string
 	names string
 }{
-	{"Common flags", "backup file recorded image var var-file var-from env-from-secret approve auto-approve destroy fail-on-drift"},
+	{"Common flags", "backup all changed file recorded image var var-file var-from env-from-secret approve auto-approve destroy fail-on-drift"},
 	{"What to run", `target replace refresh parallelism include folder-name root module output-name sensitive-output
 		pass-env backend-config workspace cli-config lineage`},
 	{"Safety", `require-approval policy guard-deletes plan-json diff answer-timeout on-unknown adopt-by-name retries checkpoint receipts
 		lock-timeout deadline grace wait-for-lock runtime`},
 	{"The Job", `service-account memory cpu spot job-patch provider-cache runner-image image-pull-policy image-pull-secret
-		keep-root note dry-run detach output cluster-name help`},
+		concurrency keep-root note dry-run detach output cluster-name help`},
 }
 
 // helpWidth is the column at which the description of a flag is wrapped.

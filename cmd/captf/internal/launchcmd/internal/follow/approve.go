@@ -74,24 +74,25 @@ func (f *follower) answer(ctx context.Context, run launch.Run) error {
 func (f *follower) approves(op naming.Op, plan review.Review) bool {
 	defer f.log.hold()()
 	patience := plan.AwaitedUntil.Sub(plan.Time) // both times are from the node's clock, which may differ from ours
-	f.Screen.AskApproval(op, f.id, plan, patience)
-	line, _ := f.readLine(time.After(patience))
+	line, _ := f.prompt(func() { f.Screen.AskApproval(op, f.id, plan, patience) }, time.After(patience))
+	if f.Answered != nil {
+		f.Answered()
+	}
 	return strings.TrimSpace(line) == "yes"
 }
 
-// readLine returns the next line that the user types. answered is false if an interrupt or a value on the channel late
-// comes first. The read then stays pending, and the next call gets its line, so that two goroutines never read the
-// keyboard at once.
-func (f *follower) readLine(late <-chan time.Time) (line string, answered bool) {
-	if f.typed == nil {
-		f.typed = make(chan string, 1)
-		go func(typed chan<- string) {
-			line, _ := f.keyboard.ReadString('\n')
-			typed <- line
-		}(f.typed)
+// prompt shows a question, and returns the next line that the user types. answered is false if an interrupt or a value
+// on the channel late comes first.
+func (f *follower) prompt(show func(), late <-chan time.Time) (line string, answered bool) {
+	ask := f.Ask
+	if ask == nil {
+		ask = f.readLine
 	}
+	typed, end := ask()
+	defer end()
+	show()
 	select {
-	case line = <-f.typed:
+	case line = <-typed:
 		f.typed = nil
 		return line, true
 	case <-f.Interrupts:
@@ -99,4 +100,17 @@ func (f *follower) readLine(late <-chan time.Time) (line string, answered bool) 
 	}
 	fmt.Fprintln(f.Screen.Err)
 	return "", false
+}
+
+// readLine is [Env.Ask] for a launch that has the terminal to itself. If the last question has got no line, that read
+// is still pending, and serves this one, so that two goroutines never read the keyboard at once.
+func (f *follower) readLine() (line <-chan string, end func()) {
+	if f.typed == nil {
+		f.typed = make(chan string, 1)
+		go func(typed chan<- string) {
+			line, _ := f.keyboard.ReadString('\n')
+			typed <- line
+		}(f.typed)
+	}
+	return f.typed, func() {}
 }

@@ -38,7 +38,8 @@ func (f *follower) finish(ctx context.Context, run launch.Run) error {
 			return Exit{Code: result.ExitRetry, Err: fmt.Errorf("plan succeeded, but --plan-json failed: the JSON of job %s: %w; plan again", run.Name, err)}
 		}
 	}
-	run = withoutVoidHash(run)
+	run = f.withoutVoidHash(run)
+	f.noteReport(run)
 	code := run.Outcome.ExitCode()
 	if f.request.FailOnDrift {
 		code = run.Outcome.Result.FailingOnDrift(code)
@@ -63,6 +64,9 @@ func (f *follower) finish(ctx context.Context, run launch.Run) error {
 		f.printEnd(f.withoutSaved(ctx, run))
 		f.Screen.Outputs(outputs)
 	}
+	if succeeded && f.request.Provisional != "" {
+		f.Screen.Say("%s", f.request.Provisional)
+	}
 	f.printUndo(ctx, run)
 	switch {
 	case code != result.ExitDone:
@@ -85,10 +89,12 @@ func lostAnswer(run launch.Run) error {
 		"a pod with more than three containers, as in a service mesh, needs the right to get pods", run.Name)
 }
 
-// withoutVoidHash returns the run without its plan hash, if a recovery has to run before that plan can be applied. The
-// user then cannot approve a hash that is of no use.
-func withoutVoidHash(run launch.Run) launch.Run {
-	if !run.Outcome.Result.AwaitsRecovery() {
+// withoutVoidHash returns the run without its plan hash, if a recovery or the apply of another stack has to run before
+// that plan can be applied. The user then cannot approve a hash that is of no use.
+func (f *follower) withoutVoidHash(run launch.Run) launch.Run {
+	r := run.Outcome.Result
+	isProvisional := f.request.Provisional != "" && r != nil && r.Plan != nil
+	if !r.AwaitsRecovery() && !isProvisional {
 		return run
 	}
 	outcome := *run.Outcome

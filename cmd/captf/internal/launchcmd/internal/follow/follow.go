@@ -28,13 +28,19 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Env is the terminal of the command. launchcmd.Env describes all fields but Screen.
+// Env is the terminal of the command. launchcmd.Env describes the fields without a comment.
 type Env struct {
 	Screen     *display.Screen
 	In         io.Reader
 	Terminal   bool
 	Interrupts <-chan os.Signal
 	Poll       time.Duration
+
+	// Ask, if not nil, takes the place of In for a launch that shares the terminal. It waits until the launch may ask a
+	// question. end gives the terminal back.
+	Ask func() (line <-chan string, end func())
+	// Answered, if not nil, is called once the person has had the chance to approve the plan.
+	Answered func()
 }
 
 // follower calls the launcher until the outcome of one run is recorded, and reports what happens in the meantime.
@@ -59,17 +65,21 @@ type follower struct {
 	ended *launch.Run
 	// watched is true once a Job of the launch was seen running.
 	watched bool
-	pending *pendingSuccessor
-	polls   int // counts the calls of [follower.checkPodEnds]
+	// isRetried is true once a successor has taken the place of a Job.
+	isRetried bool
+	pending   *pendingSuccessor
+	polls     int // counts the calls of [follower.checkPodEnds]
 	// startProblem is what last kept the Job's pod from starting. The outcome of the Job does not say.
 	startProblem string
 	// The launcher has waited for the Jobs of a Cluster API cluster's machines. It holds leases during that wait, which
 	// are not released on an interrupt, but expire.
 	waited bool
+
+	report Report
 }
 
 // Run carries out the request. An error that calls for a certain exit code is an [Exit].
-func Run(ctx context.Context, e Env, r *request.Request) error {
+func Run(ctx context.Context, e Env, r *request.Request) (Report, error) {
 	id := r.Object.Identity()
 	f := &follower{
 		Env: e, request: r, id: id, job: r.Job, object: successor.First{Completer: r.Object, Retries: r.Retries},
@@ -78,7 +88,13 @@ func Run(ctx context.Context, e Env, r *request.Request) error {
 		keyboard: bufio.NewReader(e.In),
 		started:  time.Now(),
 	}
-	if r.DryRun {
+	err := f.carryOut(ctx)
+	f.report.Job = f.job
+	return f.report, err
+}
+
+func (f *follower) carryOut(ctx context.Context) error {
+	if f.request.DryRun {
 		return f.preview(ctx)
 	}
 	f.launcher.Policy = f.admit

@@ -21,6 +21,7 @@ func (f *follower) giveUp(ctx context.Context, cause error) error {
 		f.noteEnd(runs)
 	}
 	if !f.knowsEnd() {
+		f.report.Next = f.attachCommand()
 		return Exit{Code: result.ExitRetry, Err: fmt.Errorf("job %s goes on without this command, and %s tells how it ends: %w", f.job, f.attachCommand(), cause)}
 	}
 	run := *f.ended

@@ -42,14 +42,14 @@ func (f *follower) interrupted(ctx context.Context) (bool, error) {
 	if f.Terminal && f.ask() {
 		return false, f.stopJob(ctx)
 	}
+	f.report.Detail, f.report.Next = "its job continues", f.attachCommand()
 	f.Screen.Say("job %s continues: %s follows it again", f.job, f.attachCommand())
 	return true, Exit{Code: result.ExitRetry}
 }
 
 // ask asks whether to stop the Job. A second interrupt or no answer means no.
 func (f *follower) ask() bool {
-	f.Screen.AskStop(f.job)
-	line, answered := f.readLine(nil)
+	line, answered := f.prompt(func() { f.Screen.AskStop(f.job) }, nil)
 	answer := strings.ToLower(strings.TrimSpace(line))
 	stop := answer == "s" || answer == "stop"
 	if answered && !stop && answer != "" && answer != "w" && answer != "watch" {

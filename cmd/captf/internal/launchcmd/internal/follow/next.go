@@ -55,6 +55,10 @@ func (f *follower) wayOn(ctx context.Context, run launch.Run, in *history.Incide
 	if step.OnlyRepeats && run.Outcome.Reason == string(result.ReasonConfig) {
 		return nil
 	}
+	f.report.Next = step.Line()
+	if f.report.Next == "" || len(step.Asks) > 0 { // one line has no room for the answers to a question
+		f.report.Next = f.Screen.Captf() + " doctor " + f.Screen.Target(f.id)
+	}
 	for _, p := range step.Parts {
 		lines = append(lines, p.Text)
 		for _, command := range p.Commands {

@@ -59,6 +59,7 @@ func (f *follower) conclude(ctx context.Context, run launch.Run) (done bool, err
 	if err != nil {
 		return true, f.finishWithoutSuccessor(ctx, run, err)
 	}
+	f.isRetried = true
 	f.log.takeFinalLine() // drop the runner's advice, which is for a person who has to retry by hand
 	f.startProblem = ""
 	if job != nil {

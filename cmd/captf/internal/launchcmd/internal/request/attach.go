@@ -64,6 +64,11 @@ func (a *Attach) Request(ctx context.Context, e Env, name string) (*Request, err
 	return r, nil
 }
 
+// AttachTo returns the request to follow the Job of this name, as for the command attach without flags.
+func AttachTo(ctx context.Context, e Env, job string) (*Request, error) {
+	return (&Attach{flags: &pflag.FlagSet{}}).Request(ctx, e, "job/"+job)
+}
+
 // newest returns the newest of a stack's Jobs. It prefers a Job whose outcome is not recorded yet, because creation
 // times are only exact to a second.
 func newest(jobs []*batchv1.Job) *batchv1.Job {
@@ -77,7 +82,7 @@ func newest(jobs []*batchv1.Job) *batchv1.Job {
 
 // Follow makes r the request to follow an existing Job of a stack.
 func (r *Request) Follow(id naming.Object, job *batchv1.Job) {
-	r.Job = job.Name
+	r.Job, r.Provisional = job.Name, job.Annotations[jobmark.Provisional]
 	r.command = r.Command()
 	r.Object = &Object{id: id} // without an image and a root, this object can start no Job
 	parsed, _ := naming.ParseJob(id, job.Name)

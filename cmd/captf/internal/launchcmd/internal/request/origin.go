@@ -16,9 +16,10 @@ import (
 
 // origin says where a run came from: its --note, its command line and its git commit. The history shows these.
 type origin struct {
-	note    string
-	command string
-	warning string // for whoever reviews the plan
+	note        string
+	command     string
+	warning     string // for whoever reviews the plan
+	provisional string // [Env.Provisional]
 	checkout
 }
 
@@ -38,6 +39,9 @@ func (o origin) mark(job *batchv1.Job) {
 	}
 	if o.warning != "" {
 		job.Annotations[jobmark.Warning] = o.warning
+	}
+	if o.provisional != "" {
+		job.Annotations[jobmark.Provisional] = o.provisional
 	}
 	if o.commit != "" {
 		job.Annotations[jobmark.Commit] = o.commit

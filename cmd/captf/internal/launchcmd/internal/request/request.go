@@ -20,13 +20,15 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// Env holds what is needed to turn a command line into a request. launchcmd.Env describes all fields but Say.
+// Env holds what is needed to turn a command line into a request. launchcmd.Env describes the fields without a comment.
 type Env struct {
 	Name     func() string
 	Connect  func() (kubernetes.Interface, string, error)
 	Terminal bool
 	Listed   *stackfile.Stack // nil unless a stack file lists the stack
 	Output   func(stackfile.Reading) (state.Output, error)
+	// Provisional says why a plan gets no hash. It is empty unless the plan is provisional.
+	Provisional string
 	// Say tells the person something, unless that has been said before.
 	Say func(format string, args ...any)
 }
@@ -46,6 +48,7 @@ type Request struct {
 	JSON        bool
 	FailOnDrift bool
 	PlanJSON    string // the file of --plan-json
+	Provisional string // as in [Env]
 
 	command          *relaunch.Command
 	requiresApproval bool
@@ -88,6 +91,7 @@ func (o *Options) Request(ctx context.Context, e Env, arg string) (*Request, err
 		JSON: o.output == outputJSON, FailOnDrift: o.failOnDrift, PlanJSON: o.planJSON, Retries: o.retries,
 		command: new(o.commandLine()), line: e.liner(arg, namespace),
 	}
+	r.Provisional, object.origin.provisional = e.Provisional, e.Provisional
 	r.useStackFile(ctx, e, o, arg)
 	if err := r.takeRequirement(ctx, e, o); err != nil {
 		return nil, err

@@ -156,7 +156,7 @@ func (n *Next) Complete(*launch.Record, *state.Summary) (launch.Template, map[st
 	t := n.Launch.Template
 	t.Adjust = func(job *batchv1.Job) {
 		n.Launch.mark(job)
-		for _, key := range []string{jobmark.Command, jobmark.Note, jobmark.Warning, jobmark.Commit, jobmark.LocalChanges, requirement.AnnotationLifts} {
+		for _, key := range []string{jobmark.Command, jobmark.Note, jobmark.Warning, jobmark.Provisional, jobmark.Commit, jobmark.LocalChanges, requirement.AnnotationLifts} {
 			if n.previous.Annotations[key] != "" {
 				job.Annotations[key] = n.previous.Annotations[key]
 			}

@@ -1,0 +1,112 @@
+package launchcmd
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
+	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/follow"
+	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/request"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/history/store"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// Survey finds out which stacks have changed. One serves all stacks of a command.
+type Survey = request.Survey
+
+// Among is the part that a launch plays in a command with several stacks. The launch fills in the last fields.
+type Among struct {
+	// Survey, if not nil, replaces the launch with the question whether the stack has changed.
+	Survey *Survey
+	// Provisional says why a plan gets no hash, if it is provisional.
+	Provisional string
+	// Approval is the value of --approve.
+	Approval string
+	// Ask and Answered are those of [follow.Env].
+	Ask      func() (line <-chan string, end func())
+	Answered func()
+
+	follow.Report
+	// Change is the answer of the Survey: why the stack has changed, or "".
+	Change string
+	// WasApplied is true if an earlier command has carried out the approval.
+	WasApplied bool
+}
+
+// parser turns the argument of a command into a request. It returns nil if nothing is left to do.
+type parser func(context.Context, request.Env, string) (*request.Request, error)
+
+// parser returns what takes the place of [request.Options.Request] for a launch among several.
+func (a *Among) parser(options *request.Options) parser {
+	return func(ctx context.Context, e request.Env, name string) (_ *request.Request, err error) {
+		if a.Survey != nil {
+			a.Change, err = a.Survey.Change(ctx, e, options, name)
+			return nil, err
+		}
+		e.Provisional = a.Provisional
+		earlier, err := a.earlierApplies(ctx, e, name)
+		if err != nil {
+			return nil, err
+		}
+		if len(earlier) == 0 {
+			return options.Request(ctx, e, name)
+		}
+		last := earlier[0]
+		if !last.Succeeded() || last.Unrecorded() {
+			e.Say("job %s has this approval already", last.Job)
+			return request.AttachTo(ctx, e, last.Job)
+		}
+		e.Say("job %s has applied this plan already", last.Job)
+		a.WasApplied, a.Job = true, last.Job
+		a.ChangesOutputs = len(earlier) > 1 || last.Changes == nil || last.Changes.OutputChanges > 0
+		return nil, nil
+	}
+}
+
+// earlierApplies returns [carryingOut] for the runs of a stack.
+func (a *Among) earlierApplies(ctx context.Context, e request.Env, name string) ([]history.Run, error) {
+	if a.Approval == "" {
+		return nil, nil
+	}
+	target, err := inventory.ParseTarget(name)
+	if err != nil {
+		return nil, err
+	}
+	client, namespace, err := e.Connect()
+	if err != nil {
+		return nil, err
+	}
+	stack, err := inventory.Namespace{Client: client, Name: namespace, Captf: e.Name()}.FindStack(ctx, target)
+	if errors.As(err, new(inventory.NoMatch)) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	// Without its history a used hash is still refused, by the runner.
+	past, _ := store.Store{Secrets: client.CoreV1().Secrets(namespace)}.Read(ctx, stack.Suffix)
+	return carryingOut(past.WithJobs(stack.Jobs).Runs, a.Approval), nil
+}
+
+// carryingOut returns the applies with this hash, newest first, if the newest is running or has succeeded, and if nothing
+// has changed the stack since. A repeated command then needs no new Job. runs is sorted oldest first.
+func carryingOut(runs []history.Run, hash string) (applies []history.Run) {
+	for _, r := range slices.Backward(runs) {
+		// A plan without changes has the same hash each time, and each of its applies records new inputs.
+		isPlannedAgain := r.Op == naming.Plan && r.Plan != nil && r.Plan.Hash == hash
+		switch {
+		case isPlannedAgain:
+			return applies
+		case r.Refused() || slices.Contains([]naming.Op{naming.Plan, naming.Drift, naming.Refresh, naming.Recover}, r.Op):
+		case r.Op != naming.Apply || r.Approved != hash:
+			return applies
+		case len(applies) == 0 && !r.Succeeded() && r.Outcome != history.Running:
+			return nil
+		default:
+			applies = append(applies, r)
+		}
+	}
+	return applies
+}
