@@ -22,9 +22,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/journal"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -165,6 +167,7 @@ func TestLoginForAnotherCluster(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *twoClusters){
 		"stops": stopsInAnotherCluster, "approved": movesWithAnApproval, "unattended": needsNobody,
 		"late": failsIfHaltedTooLate, "killed": recoversOnlyAtHome, "encrypted": stopsWithAnEncryptedPlan,
+		"moved-in": stopsTheFirstApplyOfAState,
 	} {
 		t.Run(name, func(t *testing.T) {
 			runtimes := tools.EitherRuntime(t)
@@ -235,6 +238,28 @@ func needsNobody(t *testing.T, s *twoClusters) {
 	}
 	s.home.wipe(t)
 	harness.WantChanges(t, s.Must(t, 0, "destroy"), result.Changes{NotFound: 3})
+}
+
+// Without the providers' log no place is recorded, as for a state that the bare runtime has written.
+func stopsTheFirstApplyOfAState(t *testing.T, s *twoClusters) {
+	launched := "--job-name=captf-shop-apply-a1-0a1b2c"
+	s.wantSteps(t, "apply", "init apply", launched, "--receipts=false") // a new stack has nothing to lose
+	s.logIn(t, s.other)
+	o := s.Must(t, result.ExitPerson, "apply", launched)
+	if wantText(t, o.Result.Error.Tail, "misses 3 of its 3 objects"); len(s.other.objects(t)) > 0 {
+		t.Errorf("the objects were made again\n%s", o)
+	}
+
+	s.logIn(t, s.home)
+	s.home.wipe(t)
+	meta, data, err := history.History{Runs: []history.Run{{UID: "old", Op: naming.Apply, Outcome: "Succeeded"}}}.Encode(s.kube.Object)
+	if err == nil {
+		_, err = s.kube.Server.Clientset().CoreV1().Secrets(s.kube.Object.Namespace).Create(t.Context(), &corev1.Secret{ObjectMeta: meta, Data: data}, metav1.CreateOptions{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	harness.WantChanges(t, s.wantSteps(t, "apply", "init apply", launched), result.Changes{Add: 3})
 }
 
 // The first apply is killed, so only its journal knows the place.

@@ -133,6 +133,8 @@ type Plan struct {
 	// Elsewhere is not 0 if the plan seems to be for the wrong account, region or cluster. It counts the objects that
 	// may be in another place.
 	Elsewhere int `json:"elsewhere,omitempty"`
+	// StateLost is true if the root module's own backend seems to have lost the state. The plan then needs an approval.
+	StateLost bool `json:"stateLost,omitempty"`
 	// P2 is the hash that older runners give the same plan, with the prefix "p2:". It lets a launcher recognise an
 	// approval that was given under such a runner.
 	P2 string `json:"p2,omitempty"`

@@ -28,11 +28,15 @@ func (r Recovery) Summary() string {
 
 // Summary returns the counts in one line for people.
 func (p Plan) Summary() string {
-	return cmp.Or(listCounts([]count{
+	summary := cmp.Or(listCounts([]count{
 		{p.Create, "to create"}, {p.Update, "to update"}, {p.Replace, "to replace"}, {p.Delete, "to delete"},
 		{p.Import, "to import"}, {p.Move, "to move"}, {p.Forget, "to forget"}, of(p.OutputChanges, "output", "to change"), of(p.Actions, "action", "to invoke"),
 		of(p.Elsewhere, "object", "perhaps in another account or cluster"),
 	}), "no changes")
+	if p.StateLost {
+		summary += ", but the state seems lost"
+	}
+	return summary
 }
 
 // Summary returns the counts in one line for people.
@@ -93,5 +97,5 @@ func listCounts(counts []count) string {
 
 // Empty reports whether the plan changes nothing, so that it needs no approval.
 func (p Plan) Empty() bool {
-	return p.Create+p.Update+p.Replace+p.Delete+p.OutputChanges+p.Import+p.Move+p.Forget+p.Actions+p.Elsewhere == 0
+	return p.Create+p.Update+p.Replace+p.Delete+p.OutputChanges+p.Import+p.Move+p.Forget+p.Actions+p.Elsewhere == 0 && !p.StateLost
 }

@@ -25,6 +25,16 @@ func (h History) AppliedHashes() []string {
 	return slices.Sorted(maps.Keys(applied))
 }
 
+// HasApplied reports whether an apply has succeeded on the present state. A complete destroy ends a state.
+func (h History) HasApplied() bool {
+	for _, r := range slices.Backward(h.Runs) {
+		if r.Succeeded() && (r.Op == naming.Apply || r.Op == naming.Destroy && !r.Targeted) {
+			return r.Op == naming.Apply
+		}
+	}
+	return false
+}
+
 // ApprovalEnded reports whether the run's approval is spent, and why, as [approval.Ledger.Ended] does. It is false for
 // a run without an approval. For an unfinished run that was approved at the prompt, but whose hash was lost, it goes by
 // the ledger's last apply.

@@ -17,6 +17,7 @@ func guards() []guard {
 	return []guard{
 		gitGuard(),
 		placeGuard(),
+		lostStateGuard(),
 		policyGuard(),
 		homeGuard(),
 		firstApplyGuard(),
@@ -65,6 +66,10 @@ type Findings struct {
 	WhyGuarded string
 	// StateMayBeForeign is true if the state is in the root module's own backend, and the stack has not applied to it yet.
 	StateMayBeForeign bool
+	// IsStateLost is true if the root module's own backend no longer has the state in which the last run has left resources.
+	IsStateLost bool
+	// LacksApply reports whether the stack's history has no successful apply. It is nil if the run has no history.
+	LacksApply func() bool
 	// Git is nil unless a program of the root module may ask git a question that has no answer.
 	Git *input.GitWatch
 

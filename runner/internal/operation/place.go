@@ -79,7 +79,21 @@ func (p *placeCheck) isOn() bool {
 // destroy. The retry of a destroy misses what the first attempt has deleted.
 func (p *placeCheck) countsLosses() bool {
 	forgets := p.Op == naming.Refresh || p.Destroys() && !p.before.Destroying
-	return forgets && !p.UnderCAPTF && !p.Steps.SkipsRefresh()
+	return !p.UnderCAPTF && !p.Steps.SkipsRefresh() && (forgets || p.isFirstApply())
+}
+
+// isFirstApply reports whether the run applies or plans a state on which no apply of this program has begun, such as one
+// that was moved in. Nothing has shown yet that its login finds the state's objects.
+func (p *placeCheck) isFirstApply() bool {
+	isUnrecorded := len(p.before.Places) == 0 && !p.before.Applying
+	return isUnrecorded && !p.Destroys() && p.Found.LacksApply != nil && p.Found.LacksApply()
+}
+
+// comparesReleases reports whether [placement.JudgeReleases] counts. Under CAPTF nobody could approve a destroy after its
+// verdict, and an interrupted apply may itself have installed a release again.
+func (p *placeCheck) comparesReleases() bool {
+	isHelm := func(source string) bool { return path.Base(source) == "helm" }
+	return !p.UnderCAPTF && !p.before.Applying && !p.Steps.SkipsRefresh() && slices.ContainsFunc(p.Dir.Providers(), isHelm)
 }
 
 func (p *placeCheck) need(ctx context.Context) need {
@@ -100,11 +114,13 @@ func (p *placeCheck) needsVerdict(ctx context.Context) bool {
 		return false
 	case p.wasHalted, p.before.Strayed != "", placement.Places(p.before.Places).HaveMoved(p.configured.Places):
 		return true
+	case len(p.before.Places) == 0:
+		return p.Op == naming.Destroy && p.comparesReleases() || p.countsLosses() && p.mayHaveManyObjects(ctx)
 	// A script may not pass on the signal that halts an apply. A place that has moved once would probably halt it again.
 	case p.Op == naming.Apply:
-		return len(p.before.Places) > 0 && (p.before.Moved || proc.MayKeepSignals(p.Steps.Runtime.Command[0]))
+		return p.before.Moved || proc.MayKeepSignals(p.Steps.Runtime.Command[0])
 	}
-	return len(p.before.Places) > 0 || p.countsLosses() && p.mayHaveManyObjects(ctx)
+	return true
 }
 
 // mayOpenTunnel reports whether a data source of a provider may open a tunnel. That ends with the process of the plan, so
@@ -136,9 +152,11 @@ func (p *placeCheck) suspect(ctx context.Context, made *madePlan) (suspicion pla
 	f := placement.Facts{Recorded: p.before.Places, Seen: p.Recorder.Places.Places(), CountsLosses: p.countsLosses()}
 	if strayed := p.before.Strayed; strayed != "" {
 		suspicion.Why = "an earlier apply may have saved the state of the wrong place (" + strayed + ")"
-	} else if f.CountsLosses || f.Recorded.HaveMoved(f.Seen) { // otherwise no object can matter
+	} else if f.CountsLosses || p.comparesReleases() || f.Recorded.HaveMoved(f.Seen) { // otherwise no object can matter
 		f.Objects, err = p.refreshedObjects(ctx, made)
-		suspicion = placement.Judge(f)
+		if suspicion = placement.Judge(f); suspicion.Why == "" && p.comparesReleases() {
+			suspicion = placement.JudgeReleases(f)
+		}
 	}
 	p.hasPassed, p.hasMany = err == nil && suspicion.Why == "", len(f.Objects) >= placement.MinLost
 	return suspicion, err
@@ -160,8 +178,10 @@ func (p *placeCheck) toAccept() string {
 	if p.UnderCAPTF {
 		return fmt.Sprintf("delete the record of the old place, which is %s", p.Resumption.Record)
 	}
-	return "approve a plan of the apply or the destroy (with --approve or --expect-plan; in a Workspace, with review: All or deletionPolicy: Review)"
+	return toApprove
 }
+
+const toApprove = "approve a plan of the apply or the destroy (with --approve or --expect-plan; in a Workspace, with review: All or deletionPolicy: Review)"
 
 func withStake(text string, suspicion placement.Suspicion) string {
 	if len(suspicion.Objects) == 0 {

@@ -3,6 +3,7 @@ package operation
 import (
 	"archive/zip"
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/runtime"
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/journal"
 	"github.com/captf/captf-runner/runner/internal/placement"
 	"github.com/captf/captf-runner/runner/internal/plan"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -221,6 +223,36 @@ func TestLossOfAllObjectsInAnUnknownPlace(t *testing.T) {
 	s.wantSteps("destroy")
 }
 
+// newMovedInStack has a state on which no apply has run, and whose place no log shows.
+func newMovedInStack(t *testing.T) *placedStack {
+	s := newPlacedStack(t, "")
+	must(t, os.WriteFile(s.dir.LockFile(), []byte("provider \"registry.opentofu.org/hashicorp/kubernetes\" {\n  version = \"1.0.0\"\n}\n"), 0o600))
+	s.adjust = func(o *Operation) { o.Found.LacksApply = func() bool { return true } }
+	return s
+}
+
+func TestFirstApplyOfAStateCountsItsLosses(t *testing.T) {
+	s := newMovedInStack(t)
+	s.isLost = true
+	s.wantWrongPlace(naming.Apply, "misses 3 of its 3 objects")
+	s.wantWrongPlace(naming.Apply)
+	s.approve()
+	s.apply(0)
+
+	s.adjust, s.hash = func(o *Operation) { o.Found.LacksApply = func() bool { return false } }, ""
+	s.applyCalmly()
+	s.wantSteps("apply")
+}
+
+func TestRetryOfAFirstApplyMissesWhatItHasDeleted(t *testing.T) {
+	s := newMovedInStack(t)
+	s.kill()
+	s.wantSteps("plan apply")
+	s.isLost = true
+	s.apply(0)
+	s.wantOnRecord()
+}
+
 func TestRetryOfADestroyMissesWhatItHasDeleted(t *testing.T) {
 	s := newPlacedStack(t, "")
 	s.NextApply = func() ([]runtime.Event, runtime.Exit) { return nil, runtime.Exit{Code: 1} }
@@ -272,4 +304,20 @@ func TestApprovalCoversAMoveOnlyIfItsPlanHadTheSuspicion(t *testing.T) {
 		s.apply(0, "An earlier run has begun the approved plan")
 		s.wantApplied(dependent)
 	})
+}
+
+// A recovery that cannot trust its journal leaves the old release in the state.
+func TestReleaseThatADeadRunMayHaveInstalledIsNotCompared(t *testing.T) {
+	for at, compares := range map[string]bool{release: false, configMap: true} {
+		s := newStack(t, "helm")
+		must(t, os.WriteFile(s.dir.LockFile(), []byte("provider \"registry.opentofu.org/hashicorp/helm\" {\n  version = \"1.0.0\"\n}\n"), 0o600))
+		s.first = func(o *Operation, ctx context.Context) error {
+			err := o.Resumption.Open(ctx, true, false)
+			o.place.SeeJournal(ctx, journal.Journal{Runs: []journal.Run{{Entries: []journal.Entry{{Address: at}}}}})
+			return err
+		}
+		if s.run(naming.Recover, 0); s.last.place.comparesReleases() != compares {
+			t.Errorf("after an interrupted create of %s, releases are compared: %t", at, !compares)
+		}
+	}
 }

@@ -8,14 +8,21 @@ import (
 
 	"github.com/captf/captf-runner/internal/runtime"
 	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/placement"
 	"github.com/captf/captf-runner/runner/internal/plan"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // mayHaveManyObjects is false if the state has too few real objects for their loss to mean anything. Reading the state
 // costs much less than a plan.
 func (p *placeCheck) mayHaveManyObjects(ctx context.Context) bool {
+	if secrets, inSecrets := p.Backend.(backend.Secrets); inSecrets && p.Op == naming.Apply {
+		if managed := secrets.Managed(); managed.Complete && len(managed.Addresses) == 0 { // a new stack needs no command for that
+			return false
+		}
+	}
 	defer p.Dir.TrustProviders()()
 	state, err := p.Recovery.Pull(ctx)
 	return err != nil || len(realObjects(state.Bytes)) >= placement.MinLost // the plan then reports the cause of an error

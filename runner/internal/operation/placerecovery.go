@@ -8,8 +8,10 @@ import (
 	"os"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/stored/journal"
 	"github.com/captf/captf-runner/runner/internal/placement"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
@@ -19,12 +21,15 @@ import (
 // A placeCheck is also the [recovery.PlaceGuard] of its operation. It goes by the logs of the recovery's own plans, so
 // that a recovery in the right place takes no longer.
 
-// SeeJournal records the places of a first apply, which has died before it could do that.
+// SeeJournal records the places of a first apply, which has died before it could do that. It also records if the dead
+// run may itself be why objects are missing, or why a Helm release is not the one in the state.
 func (p *placeCheck) SeeJournal(ctx context.Context, j journal.Journal) {
 	if !p.isOn() {
 		return
 	}
+	isRelease := func(e journal.Entry) bool { return address.Type(e.Address) == provider.HelmType }
 	for _, run := range j.Runs {
+		p.before.Applying = p.before.Applying || slices.ContainsFunc(run.Entries, isRelease) || p.isFirstApply()
 		p.before.Places = placement.Places(run.Places).ReplacedBy(p.before.Places)
 	}
 	p.Resumption.NoteWhereabouts(ctx, p.before)

@@ -142,6 +142,7 @@ func (p *placeCheck) record(ctx context.Context, hasSucceeded bool) {
 	kept := approval.Whereabouts{
 		Places: places, Moved: placement.Places(p.before.Places).HaveMoved(seen),
 		Destroying: !hasSucceeded && (old.Destroying || p.Destroys() && p.hasMany),
+		Applying:   !hasSucceeded && (old.Applying || p.hasMany && p.isFirstApply()),
 	}
 	if hasSucceeded && p.Destroys() && !isTargeted {
 		kept = approval.Whereabouts{}

@@ -31,7 +31,7 @@ func (p reviewed) result() result.Plan {
 	return result.Plan{
 		Create: s.Create, Update: s.Update, Replace: s.Replace, Delete: s.Delete, OutputChanges: s.OutputChanges,
 		Import: s.Import, Move: s.Move, Forget: s.Forget, Actions: s.Actions, Resources: changesOf(s), JSON: p.jsonDigest,
-		Elsewhere: p.elsewhere,
+		Elsewhere: p.elsewhere, StateLost: p.of.Found.IsStateLost,
 	}
 }
 

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -27,10 +28,37 @@ func (o Object) isLost() bool {
 	return !o.Skipped && (o.Found == nil || before != "" && now != "" && before != now)
 }
 
-// provesCluster reports whether the object still has its UID, which no other cluster has.
+// provesCluster reports whether the object still has what no other cluster has: its UID, or the time at which a Helm
+// release was first deployed.
 func (o Object) provesCluster() bool {
-	uid := uidOf(o.Stored)
-	return !o.Skipped && providerOf(o.Address) == "kubernetes" && uid != "" && uid == uidOf(o.Found)
+	var before, now string
+	switch providerOf(o.Address) {
+	case "kubernetes":
+		before, now = uidOf(o.Stored), uidOf(o.Found)
+	case "helm":
+		before, now = firstDeployed(o.Stored), firstDeployed(o.Found)
+	}
+	return !o.Skipped && before != "" && before == now
+}
+
+// isOtherRelease reports whether the refresh has found a Helm release of the same name, but not the same one.
+func (o Object) isOtherRelease() bool {
+	if o.Skipped || providerOf(o.Address) != "helm" {
+		return false
+	}
+	before, now := firstDeployed(o.Stored), firstDeployed(o.Found)
+	return before != "" && now != "" && before != now
+}
+
+// firstDeployed returns when a Helm release was installed, or "". Version 2 of the provider has its metadata in a list.
+func firstDeployed(attributes json.RawMessage) string {
+	type metadata struct {
+		FirstDeployed json.Number `json:"first_deployed"`
+	}
+	var release struct{ Metadata metadata }
+	var older struct{ Metadata [1]metadata }
+	_, _ = json.Unmarshal(attributes, &release), json.Unmarshal(attributes, &older) // at most one of them fits
+	return cmp.Or(release.Metadata.FirstDeployed, older.Metadata[0].FirstDeployed).String()
 }
 
 func uidOf(attributes json.RawMessage) string {

@@ -29,7 +29,7 @@ type Facts struct {
 	Recorded, Seen Places
 	Objects        []Object
 	// CountsLosses is true if the loss of all objects is a reason for suspicion, unless the run is known to be in the recorded
-	// place. It must be false for an apply, whose job it is to repair a stack that somebody has wiped.
+	// place. It must be false for an ordinary apply, whose job it is to repair a stack that somebody has wiped.
 	CountsLosses bool
 }
 
@@ -64,6 +64,25 @@ func (f Facts) judge(c configuration) Suspicion {
 		return Suspicion{misses + ", and nothing shows that it works where the last apply did", lost}
 	}
 	return Suspicion{}
+}
+
+// JudgeReleases gives the verdict on the Helm releases of a plan. Each cluster of a team often has a release of the same
+// name, which a refresh takes for the stored one.
+func JudgeReleases(f Facts) (s Suspicion) {
+	for _, c := range byConfiguration(f.Objects) {
+		if others := c.addresses(Object.isOtherRelease); len(others) > 0 && !c.isProven() && !c.isHosted() && !f.provesCluster() {
+			s.Why = "Helm has found a release of the same name that was installed at another time, and nothing shows that it works where the last apply did"
+			s.Objects = append(s.Objects, others...)
+		}
+	}
+	return s
+}
+
+// provesCluster reports whether the provider kubernetes is known to work where it did. Helm's log names no place, and a
+// root module usually gives both providers one login.
+func (f Facts) provesCluster() bool {
+	hasUID := func(o Object) bool { return providerOf(o.Address) == "kubernetes" && o.provesCluster() }
+	return slices.ContainsFunc(f.Objects, hasUID) || f.Recorded.areAllIn(f.Seen, "kubernetes")
 }
 
 // isInIDs reports whether a kind of place is that of the login, and objects name it. Google's log names only the
@@ -110,7 +129,7 @@ func (c Create) IsUnseen(seen Places) bool {
 // JudgeCreates gives the verdict on a recovery. In another place it would take a create for absent, or a stranger's
 // object for that of the create. The argument objects may be nil, which only leads to more suspicion.
 func JudgeCreates(creates []Create, seen Places, objects []Object) (s Suspicion) {
-	proven := len(slices.DeleteFunc(byConfiguration(objects), func(c configuration) bool { return !c.isProven() }))
+	proven := len(slices.DeleteFunc(byConfiguration(objects), func(c configuration) bool { return c.provider() != "kubernetes" || !c.isProven() }))
 	if slices.ContainsFunc(creates, func(c Create) bool { return c.IsProven && providerOf(c.Address) == "kubernetes" }) {
 		proven = max(proven, 1)
 	}

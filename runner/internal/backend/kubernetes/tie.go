@@ -12,11 +12,13 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// The annotations of a pointer beside [naming.AnnotationLocation]. The pointer of an older runner has neither.
+// The annotations of a pointer beside [naming.AnnotationLocation]. The pointer of an older runner lacks them.
 const (
 	// annotationServer is LOCATION@SERVER. An older runner may change the location and leave this annotation as it is,
 	// so it counts only for the location that it names.
 	annotationServer = "captf.io/state-server"
+	// annotationLineage is LOCATION@LINEAGE, and counts only for its location too.
+	annotationLineage = "captf.io/state-lineage"
 	// annotationUnapplied is "true" until an apply of the stack has begun on that state.
 	annotationUnapplied = "captf.io/state-unapplied"
 )
@@ -27,6 +29,8 @@ type Tie struct {
 	Location, Server string
 	// Applied is true once an apply of the stack has begun on that state.
 	Applied bool
+	// Lineage is that of the state, as long as the last run has left resources in it.
+	Lineage string
 }
 
 func tieOf(annotations map[string]string) Tie {
@@ -37,6 +41,9 @@ func tieOf(annotations map[string]string) Tie {
 	if server, isCurrent := strings.CutPrefix(annotations[annotationServer], t.Location+"@"); isCurrent {
 		t.Server = server
 	}
+	if lineage, isCurrent := strings.CutPrefix(annotations[annotationLineage], t.Location+"@"); isCurrent {
+		t.Lineage = lineage
+	}
 	t.Applied = annotations[annotationUnapplied] == ""
 	return t
 }
@@ -44,9 +51,13 @@ func tieOf(annotations map[string]string) Tie {
 func (t Tie) writeTo(meta *metav1.ObjectMeta) {
 	metav1.SetMetaDataAnnotation(meta, naming.AnnotationLocation, t.Location)
 	delete(meta.Annotations, annotationServer)
+	delete(meta.Annotations, annotationLineage)
 	delete(meta.Annotations, annotationUnapplied)
 	if t.Server != "" {
 		meta.Annotations[annotationServer] = t.Location + "@" + t.Server
+	}
+	if t.Lineage != "" {
+		meta.Annotations[annotationLineage] = t.Location + "@" + t.Lineage
 	}
 	if t.Location != "" && !t.Applied {
 		meta.Annotations[annotationUnapplied] = "true"

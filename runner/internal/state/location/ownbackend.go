@@ -36,6 +36,7 @@ func (l *Location) initOwnBackend(ctx context.Context, op *operation.Operation) 
 	if err == nil && !found.IsTied() {
 		err = l.checkUnshared(ctx)
 	}
+	l.lineage = found.Tie().Lineage
 	if err != nil || op.Op == naming.Plan || op.OnlyReads() {
 		return err
 	}
@@ -70,7 +71,7 @@ func (l *Location) tie(ctx context.Context, applies bool) error {
 	if err != nil {
 		return err
 	}
-	wanted.Applied = applies || found.Tie().Applied
+	wanted.Applied, wanted.Lineage = applies || found.Tie().Applied, found.Tie().Lineage
 	if found.IsTied() {
 		return l.point(ctx, found, wanted)
 	}
@@ -106,12 +107,11 @@ func (l *Location) checkUnshared(ctx context.Context) error {
 // runOnOwnBackend runs the operation on a state in the root module's own backend, and copies its outputs. After a
 // complete destroy it clears the location in the pointer Secret, so that the stack may use another state from then on.
 func (l *Location) runOnOwnBackend(ctx context.Context, op *operation.Operation) error {
-	if err := outputs.OfOwnBackend(ctx, op, l.Cluster); err != nil {
-		return err
-	}
-	hasDestroyedAll := op.Op == naming.Destroy && len(l.steps.Args.Targets) == 0 && len(op.Recovery.Unknown()) == 0
+	state, err := outputs.OfOwnBackend(ctx, op, l.Cluster)
+	hasDestroyedAll := err == nil && op.Op == naming.Destroy && len(l.steps.Args.Targets) == 0 && len(op.Recovery.Unknown()) == 0
 	if !hasDestroyedAll {
-		return nil
+		l.keepLineage(ctx, state, err == nil && op.Op == naming.Apply)
+		return err
 	}
 	if err := l.untie(ctx); err != nil {
 		l.steps.Console.Warn("the stack stays tied to its empty state, until another destroy frees it", "error", err)

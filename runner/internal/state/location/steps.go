@@ -95,6 +95,9 @@ func (l *Location) StartRelay(ctx context.Context, op *operation.Operation) (sto
 // in the root module's own backend. With evenEncrypted, it also does so for an encrypted state in Secrets. A plan and a
 // command that only reads copy nothing.
 func (l *Location) Run(ctx context.Context, op *operation.Operation, evenEncrypted bool) error {
+	if err := l.findLoss(ctx, op); err != nil {
+		return err
+	}
 	mayChangeOutputs := op.Op != naming.Plan && !op.OnlyReads()
 	switch {
 	case mayChangeOutputs && l.IsOwnBackend():

@@ -12,7 +12,6 @@ import (
 	"github.com/captf/captf-runner/internal/stored/ownoutputs"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/operation"
-	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 )
 
@@ -21,11 +20,11 @@ const pullTime = 2 * time.Minute
 
 const notCopied = "the outputs could not be copied for captf output"
 
-// OfOwnBackend runs the operation, and then copies the outputs from the root's own backend.
-// A failed operation may have changed them too.
-func OfOwnBackend(ctx context.Context, op *operation.Operation, cluster *kubernetes.Backend) error {
-	failed := op.Run(ctx)
-	outputs, unread := pull(ctx, op.Steps)
+// OfOwnBackend runs the operation, and then copies the outputs from the root's own backend. A failed operation may have
+// changed them too. It returns the state that it has read, which is nil if there is none, or if it cannot be read.
+func OfOwnBackend(ctx context.Context, op *operation.Operation, cluster *kubernetes.Backend) (state []byte, failed error) {
+	failed = op.Run(ctx)
+	state, outputs, unread := pull(ctx, op)
 	ctx, cancel := timeout.AfterStep(ctx, op.Steps.Stop)
 	defer cancel()
 	// If the new outputs could not be read, this removes the old copy, which may be wrong by now.
@@ -33,7 +32,7 @@ func OfOwnBackend(ctx context.Context, op *operation.Operation, cluster *kuberne
 	if err != nil && failed == nil {
 		op.Steps.Console.Warn(notCopied, "error", err)
 	}
-	return failed
+	return state, failed
 }
 
 // OfEncrypted runs the operation, and then copies the outputs if the state is encrypted.
@@ -42,7 +41,7 @@ func OfEncrypted(ctx context.Context, op *operation.Operation, cluster *kubernet
 	if err := op.Run(ctx); err != nil {
 		return err
 	}
-	if err := copyEncrypted(ctx, op.Steps, cluster); err != nil {
+	if err := copyEncrypted(ctx, op, cluster); err != nil {
 		op.Steps.Console.Warn(notCopied, "error", err)
 	}
 	return nil
@@ -51,14 +50,15 @@ func OfEncrypted(ctx context.Context, op *operation.Operation, cluster *kubernet
 // copyEncrypted copies the outputs if the state is encrypted. The copy names the version of the state that it belongs
 // to. That version is read before the outputs, so that a write between the two reads makes the copy invalid and not
 // wrong.
-func copyEncrypted(ctx context.Context, steps *step.Runner, cluster *kubernetes.Backend) error {
+func copyEncrypted(ctx context.Context, op *operation.Operation, cluster *kubernetes.Backend) error {
+	steps := op.Steps
 	reading, cancel := timeout.AfterStep(ctx, steps.Stop)
 	defer cancel()
 	encrypted, err := cluster.Encrypted(reading)
 	if encrypted == nil {
 		return err
 	}
-	outputs, err := pull(ctx, steps)
+	_, outputs, err := pull(ctx, op)
 	if err != nil {
 		return err
 	}
@@ -67,17 +67,20 @@ func copyEncrypted(ctx context.Context, steps *step.Runner, cluster *kubernetes.
 	return cluster.KeepOutputsOf(writing, encrypted, outputs)
 }
 
-func pull(ctx context.Context, steps *step.Runner) ([]byte, error) {
+func pull(ctx context.Context, op *operation.Operation) (state, outputs []byte, _ error) {
+	steps := op.Steps
 	if err := steps.Stop.Cause(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	defer op.Dir.TrustProviders()() // a pull starts no provider
 	ctx, stopped := steps.Stop.Context(ctx)
 	defer stopped()
 	ctx, cancel := context.WithTimeout(ctx, pullTime)
 	defer cancel()
 	plain, _, err := steps.Runtime.PullState(ctx)
 	if err != nil || len(bytes.TrimSpace(plain)) == 0 {
-		return nil, err
+		return nil, nil, err
 	}
-	return ownoutputs.Encode(plain)
+	outputs, err = ownoutputs.Encode(plain)
+	return plain, outputs, err
 }
