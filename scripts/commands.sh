@@ -58,7 +58,7 @@ It leaves out the flags that many commands share. In `captf`, `--suffix` names a
 END
 
 captf-runner help | section '## captf-runner'
-captf-runner run --help | section '### captf-runner run'
+captf-runner run --help=all | section '### captf-runner run'
 captf-runner wrap --help | section '### captf-runner wrap'
 captf-runner debug --help | section '### captf-runner debug'
 

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 )
@@ -49,6 +50,23 @@ func (a *app) addExamples(c *cobra.Command, path string) {
 	c.Example = cmdline.Examples(a.name, examples[path])
 	for _, sub := range c.Commands() {
 		a.addExamples(sub, strings.TrimSpace(path+" "+sub.Name()))
+	}
+}
+
+// plainValue is the value of a flag without its optional methods.
+type plainValue struct{ pflag.Value }
+
+// withPlainSwitches makes a help show a switch by its name alone. pflag would add "[=true|false]" to each.
+func withPlainSwitches(help func(*cobra.Command, []string)) func(*cobra.Command, []string) {
+	return func(c *cobra.Command, args []string) {
+		plain := func(f *pflag.Flag) {
+			if f.Value.Type() == "bool" {
+				f.Value = plainValue{f.Value}
+			}
+		}
+		c.LocalFlags().VisitAll(plain)
+		c.InheritedFlags().VisitAll(plain)
+		help(c, args)
 	}
 }
 

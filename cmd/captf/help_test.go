@@ -48,6 +48,18 @@ func TestEveryCommandHasExamplesThatParse(t *testing.T) {
 	}
 }
 
+func TestHelpShowsASwitchByItsName(t *testing.T) {
+	for command, flag := range map[string]string{"-h": "--version", "launch apply -h": "--auto-approve", "help state forget": "--yes", "launch attach -h": "--help"} {
+		var help strings.Builder
+		tree := newTree()
+		tree.SetOut(&help)
+		tree.SetArgs(strings.Fields(command))
+		if err := tree.Execute(); err != nil || !strings.Contains(help.String(), flag+" ") || strings.Contains(help.String(), "[=true") {
+			t.Errorf("%s: %v\n%s", command, err, &help)
+		}
+	}
+}
+
 func TestOperationListsOnlyFlagsThatItTakes(t *testing.T) {
 	for operation, want := range map[string]string{
 		"apply": "--target --replace --refresh", "destroy": "--target --refresh", "drift": "--target", "restore": "", "exec": "",

@@ -79,6 +79,7 @@ Exit codes: 0 done, 1 failed, refused, missing or not as it should be, 2 usage; 
 	root.SetOut(a.streams.Out)
 	root.SetErr(a.streams.ErrOut)
 	root.SetFlagErrorFunc(a.flagError)
+	root.SetHelpFunc(withPlainSwitches(root.HelpFunc()))
 	root.Flags().BoolVar(&wantsVersion, "version", false, "print the version of this program")
 	a.flags.addTo(root.PersistentFlags())
 	root.PersistentFlags().StringVar(&a.stackFile, cmdline.StackFileFlag, "", "the `file` with the flags of each stack, or "+cmdline.NoStackFile+" (default: the nearest "+stackfile.Name+")")
