@@ -2,6 +2,7 @@ package launch_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -16,7 +17,10 @@ import (
 // network is a custom resource.
 type network struct {
 	metav1.ObjectMeta
-	Spec   struct{ Answers []launch.Answer }
+	Spec struct {
+		Variables map[string]json.RawMessage
+		Answers   []launch.Answer
+	}
 	Status struct {
 		Applied, ApplyStarted bool
 		Conditions            []metav1.Condition
@@ -33,16 +37,19 @@ var _ stacks = (*launch.Launcher)(nil)
 
 type networkController struct {
 	launcher stacks
-	files    map[string][]byte
 	get      func(ctx context.Context, namespace, name string) (metav1.Object, error) // asks the API server
 }
 
 // reconcile changes n. Its caller has added the finalizer, and saves n even after an error.
 func (c networkController) reconcile(ctx context.Context, n *network) (time.Duration, error) {
+	files, err := launch.Root{Variables: n.Spec.Variables}.Files() // a root module that calls /captf/module in Image
+	if err != nil {
+		return 0, err
+	}
 	status, err := c.launcher.Reconcile(ctx, launch.Spec{
 		Owner: corev1.ObjectReference{APIVersion: "example.com/v1", Kind: "Network",
 			Namespace: n.Namespace, Name: n.Name, UID: n.UID, ResourceVersion: n.ResourceVersion},
-		Files:    c.files, // the variables, from launch.Root
+		Files:    files,
 		Template: launch.Template{Image: "example.com/network:1", RunnerImage: "example.com/captf-runner:1"},
 		Schedule: launch.Schedule{DriftEvery: time.Hour, Applied: n.Status.Applied, ApplyStarted: n.Status.ApplyStarted}.For(n),
 		Answers:  n.Spec.Answers,

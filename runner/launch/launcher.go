@@ -120,11 +120,11 @@ func (l *Launcher) Preview(ctx context.Context, o Object) (Decision, *batchv1.Jo
 	if err != nil || d.Action != Start {
 		return d, nil, p.wrap("gather", err)
 	}
-	parts, err := p.render(ctx)
+	files, parts, err := p.render(ctx)
 	if err != nil {
 		return d, nil, p.wrap("start", err)
 	}
-	_, job, err := p.seen.order(p.ref, d, len(parts))
+	_, job, err := p.seen.order(p.ref, d, files, len(parts))
 	if err != nil {
 		return *refuse(ReasonInvalidTemplate, "%v", err), nil, nil
 	}

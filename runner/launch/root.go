@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 
 	"github.com/captf/captf-runner/internal/text/stablejson"
@@ -67,6 +68,15 @@ func (r Root) Files() (map[string][]byte, error) {
 		files["terraform.tfvars.json"] = values
 	}
 	return files, nil
+}
+
+// checkSource returns an error if a template names a module, and the rendered root still calls the default one.
+func checkSource(files map[string][]byte, module string) error {
+	r, isRendered := RenderedRoot(files)
+	if isRendered && r.Source == naming.ModulePath && module != "" && path.Clean(module) != r.Source {
+		return fmt.Errorf("job template: Module is %s, but the rendered root calls %s: set Root.Source to the same path", module, r.Source)
+	}
+	return nil
 }
 
 // RenderedRoot returns the Root that files were rendered from, with all variables as Declared. It

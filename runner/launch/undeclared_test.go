@@ -35,6 +35,20 @@ func TestNoApplyStartsWithAnUndeclaredVariable(t *testing.T) {
 	m.starts(naming.Destroy)
 }
 
+func TestNoJobStartsIfOnlyTheTemplateNamesTheModule(t *testing.T) {
+	m := manage(t)
+	m.spec.Template.Module = "/modules/network"
+	m.render()
+	m.comesTo(ReasonInvalidTemplate)
+	m.shows(ConditionReady, "False InvalidTemplate: set Root.Source")
+	m.wantJobs(0)
+
+	files, err := Root{Source: "/modules/network"}.Files()
+	m.must(err)
+	m.spec.Files = files
+	m.starts(naming.Apply)
+}
+
 func TestObjectThatWasAppliedWithAnUndeclaredVariableStaysReady(t *testing.T) {
 	m := manage(t)
 	m.spec.Variables = map[string]json.RawMessage{"size": []byte("3")}
