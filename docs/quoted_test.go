@@ -51,7 +51,7 @@ func TestGoIsQuoted(t *testing.T) {
 func TestExamplesAreQuoted(t *testing.T) {
 	for _, c := range []struct{ page, language, example string }{
 		{"../README.md", "yaml", "deploy/examples/apply.yaml"},
-		{"../README.md", "yaml", "examples/captf.yaml"},
+		{"../README.md", "yaml", "examples/stacks/captf.yaml"},
 		{"job.md", "yaml", "deploy/examples/apply.yaml"},
 		{"controller.md", "yaml", "examples/controller/hello.yaml"},
 		{"tutorial.md", "hcl", "examples/tutorial/main.tf"},

@@ -4,7 +4,12 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/env.sh
-release=22a30674
+# The released commits, oldest first. e2e/compat opens what they have stored.
+releases=(
+	d457942 abae404 b827d82 8c875b8 3f5b0a3 5941a4e8 e72d6b80 fbfa05a0 8d9c554f 8065c67e 7992064a
+	beb5a56e 8acafceb 0638ff91 fa2ff6da 5b1c85ee 97e0cc16 dbc62f98 9b703f0e 9ad90a2d 22a30674
+)
+release=${releases[${#releases[@]} - 1]}
 packages=(launch lease lock metrics state state/backup state/chunks) # those with an example that the manual shows
 
 if ! git cat-file -e "$release^{commit}" 2>/dev/null; then

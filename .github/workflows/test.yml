@@ -1,4 +1,4 @@
-# The tiers of tests in CONTRIBUTING.md.
+# The tiers of tests in e2e/README.md.
 name: test
 on:
   pull_request:

@@ -6,7 +6,7 @@
 ARG RUNNER=localhost/captf-runner:dev
 ARG RUNTIME_IMAGE=official
 ARG DISTRIBUTION=docker.io/library/debian:13-slim
-# Dependabot updates this line. Before you take a new release, test it: see "Tools" in CONTRIBUTING.md.
+# Dependabot updates this line. Before you take a new release, test it: see "Test a newer runtime" in CONTRIBUTING.md.
 FROM ghcr.io/opentofu/opentofu:1.13.15-minimal AS official
 FROM ${RUNTIME_IMAGE} AS runtime
 

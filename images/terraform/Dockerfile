@@ -7,7 +7,7 @@
 ARG RUNNER=localhost/captf-runner:dev
 ARG RUNTIME_IMAGE=official
 ARG DISTRIBUTION=docker.io/library/debian:13-slim
-# Dependabot updates this line. Before you take a new release, test it: see "Tools" in CONTRIBUTING.md.
+# Dependabot updates this line. Before you take a new release, test it: see "Test a newer runtime" in CONTRIBUTING.md.
 FROM docker.io/hashicorp/terraform:1.15.5 AS official
 FROM ${RUNTIME_IMAGE} AS runtime
 # The licence is in this folder. WORKDIR creates the folder in an image that has none, so that the COPY below works.

@@ -116,7 +116,7 @@ func (a Attributes) isSet(name string) bool {
 	return a.hasAny(name) && a[name] != "0" && a[name] != "false"
 }
 
-// below returns the values at a path, by the rest of their paths.
+// below returns the attributes at or below the path outer, with outer cut from the start of each path.
 func (a Attributes) below(outer string) Attributes {
 	values := Attributes{}
 	for path, value := range a {
