@@ -4,7 +4,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -115,19 +114,25 @@ tofu -chdir=envs/prod init
 tofu -chdir=envs/prod apply -auto-approve
 `
 	}
-	for _, page := range []string{"launch.md", "modules.md", "pipelines.md", "plans.md", "production.md"} {
+	withStackFile := func(page, folder string) string {
+		return fmt.Sprintf("cp -r \"$PROJECT/examples/tutorial\" %s\ncat >captf.yaml <<'END'\n%sEND\n", folder, yamlOfPage(t, page, ""))
+	}
+	for page, more := range map[string]string{
+		"launch.md": "", "modules.md": "", "pipelines.md": "", "plans.md": withStackFile("plans.md", "envs/web"), "production.md": "",
+	} {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
-			followPages(t, setUp(newSubject(t, "")), page)
+			followPages(t, setUp(newSubject(t, ""))+more, page)
 		})
 	}
+	ofStatePage := withStackFile("state.md", "envs/trial")
 	// The page ends by applying and removing the stack trial. That must leave the namespace, with its other stacks, as it was.
 	t.Run("state.md", func(t *testing.T) {
 		t.Parallel()
 		const kinds = "secrets,configmaps,leases,jobs,pods"
 		const format = `jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid}{"\n"}{end}`
 		s, listing := newSubject(t, ""), filepath.Join(t.TempDir(), "before")
-		followPages(t, setUp(s)+fmt.Sprintf(`captf() {
+		followPages(t, setUp(s)+ofStatePage+fmt.Sprintf(`captf() {
 	if [ "$1 $2 $3" = "launch apply trial" ]; then kubectl get %s -o '%s' >%q; fi
 	command captf "$@"
 }`, kinds, format, listing), "state.md")
@@ -179,13 +184,22 @@ resource "terraform_data" "second" {
 // containerOfJobPage sets the fields that the first manifest after this text has.
 func containerOfJobPage(t *testing.T, after string, container *corev1.Container) {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(tools.Root(t), "docs", "job.md"))
-	_, rest, _ := strings.Cut(string(page), after)
-	_, rest, _ = strings.Cut(rest, "```yaml\n")
-	manifest, _, found := strings.Cut(rest, "```")
-	if err := errors.Join(err, yaml.UnmarshalStrict([]byte(manifest), container)); err != nil || !found {
+	if err := yaml.UnmarshalStrict([]byte(yamlOfPage(t, "job.md", after)), container); err != nil {
 		t.Fatalf("the page has no container after %q: %v", after, err)
 	}
+}
+
+// yamlOfPage returns the first block of YAML after this text.
+func yamlOfPage(t *testing.T, name, after string) string {
+	t.Helper()
+	page, err := os.ReadFile(filepath.Join(tools.Root(t), "docs", name))
+	_, rest, _ := strings.Cut(string(page), after)
+	_, rest, _ = strings.Cut(rest, "```yaml\n")
+	block, _, found := strings.Cut(rest, "```")
+	if err != nil || !found {
+		t.Fatalf("%s has no YAML after %q: %v", name, after, err)
+	}
+	return block
 }
 
 // followPages runs the console blocks of pages in one shell, after the commands in before. Each command

@@ -165,7 +165,7 @@ func TestConftestAsInTheGuide(t *testing.T) {
 			}
 		}
 
-		first := strings.NewReplacer("captf launch apply web", "apply", "examples/tutorial", "DIR", "examples/", tools.Root(s)+"/examples/",
+		first := strings.NewReplacer("captf launch apply web", "apply -f DIR", "examples/", tools.Root(s)+"/examples/",
 			"/check-plan", s.program(script)).Replace(commands[2])
 		s.write("conftest.toml", `ignore = ".*"`+"\nno-fail = true\n") // it would switch the rules off
 		s.launch(1, first, "| FAIL", "terraform_data.bucket must not be public", "terraform_data.bucket will be created")
