@@ -1,8 +1,10 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +19,7 @@ import (
 	"github.com/captf/captf-runner/cmd/captf/internal/schedule"
 	"github.com/captf/captf-runner/cmd/captf/internal/stackfile"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/stored/review"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -208,7 +211,7 @@ func (b *batch) launch(ctx context.Context, t task) event {
 	}
 	e := b.ended(t, among, err, reportError(window, c, err))
 	if b.format == asMarkdown && among.HasDiff {
-		e.row.page = b.page(ctx, t, among.Job, window)
+		e.row.hasDiff, e.row.diff = true, b.diff(ctx, t, among.Job, window)
 	}
 	return e
 }
@@ -237,16 +240,21 @@ func (b *batch) ended(t task, among *launchcmd.Among, err error, code int) event
 	return t.reaches(schedule.Done, r)
 }
 
-// page returns the diff of a Job as Markdown, as captf plan show prints it.
-func (b *batch) page(ctx context.Context, t task, job string, errOut io.Writer) string {
-	args := slices.Concat([]string{"plan", "show", t.name, "--job=" + job, "--output=" + asMarkdown}, b.global)
+// diff returns the diff of a Job as captf plan show finds it, or nil if that fails.
+func (b *batch) diff(ctx context.Context, t task, job string, errOut io.Writer) *shownPlan {
+	args := slices.Concat([]string{"plan", "show", t.name, "--job=" + job, "--output=" + asJSON}, b.global)
 	if b.op == naming.Drift {
 		args = append(args, "--drift")
 	}
-	var page strings.Builder
-	c, err := b.execute(ctx, t, nil, &page, io.Discard, args)
-	if reportError(errOut, c, err) != result.ExitDone {
-		return fmt.Sprintf("**The diff of `%s` could not be read.**\n", job)
+	var text bytes.Buffer
+	var p shownPlan
+	c, err := b.execute(ctx, t, nil, &text, errOut, args)
+	if err == nil {
+		err = json.Unmarshal(text.Bytes(), &p)
 	}
-	return page.String()
+	if reportError(errOut, c, err) != result.ExitDone {
+		return nil
+	}
+	p.Diff = review.Cut(p.Diff, false) // no comment has room for more
+	return &p
 }

@@ -73,7 +73,9 @@ type row struct {
 	ChangesOutputs bool     `json:"changesOutputs,omitempty"`
 	ReadersToPlan  []string `json:"readersToPlan,omitempty"`
 
-	page string // the diff as Markdown
+	// These are for -o markdown. diff is nil if it could not be read.
+	hasDiff bool
+	diff    *shownPlan
 }
 
 // batchView is the output of -o json.
@@ -162,8 +164,30 @@ func writeRows(w io.Writer, rows []row, withNext bool) error {
 	return table.Write(w, heading, cells)
 }
 
-// comment returns the table and the diffs as Markdown for a pull request. It leaves out what does not fit into one
-// comment, and says so at its top.
+// pagesWithin returns the diffs of the rows as Markdown. Each gets an equal share of the room, and what a short one
+// does not need goes to the longer ones.
+func pagesWithin(room int, rows []row) []string {
+	pages := make([]string, len(rows))
+	var read []int
+	for i, r := range rows {
+		if r.diff != nil {
+			read = append(read, i)
+		} else if r.hasDiff {
+			pages[i] = fmt.Sprintf("\n**The diff of `%s` could not be read.**\n", r.Job)
+			room -= len(pages[i])
+		}
+	}
+	slices.SortFunc(read, func(i, j int) int { return len(rows[i].diff.Diff) - len(rows[j].diff.Diff) })
+	for done, i := range read {
+		p := rows[i].diff
+		pages[i] = "\n" + p.CommentWithin(room/(len(read)-done)-1, rows[i].Name, p.notes()...)
+		room -= len(pages[i])
+	}
+	return pages
+}
+
+// comment returns the table and the diffs as Markdown for a pull request. If even the cut diffs do not fit into one
+// comment, it leaves some out, and says so at its top.
 func comment(op naming.Op, rows []row) string {
 	const maxHead = 400
 	room, omitted := review.MaxComment-maxHead, 0
@@ -183,10 +207,8 @@ func comment(op naming.Op, rows []row) string {
 			add("    " + line) // no text can end an indented code block
 		}
 	}
-	for _, r := range shown {
-		if r.page != "" {
-			add("\n" + r.page)
-		}
+	for _, page := range pagesWithin(room-body.Len(), shown) {
+		add(page)
 	}
 	head := fmt.Sprintf("## captf launch %s: %d %s", op, len(shown), plural.Of("stack", len(shown)))
 	if n := len(rows) - len(shown); n > 0 {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -9,22 +10,29 @@ import (
 )
 
 func TestCommentFitsAndKeepsTextAsText(t *testing.T) {
+	withDiff := func(name, diff string) row {
+		deletes := []review.Change{{Address: name + ".db", Action: "delete"}}
+		return row{Name: name, Outcome: planned, hasDiff: true, diff: &shownPlan{Diff: review.WithLosses(diff, deletes)}}
+	}
+	long := strings.Repeat("a line of a long diff\n", 5000)
 	got := comment(naming.Plan, []row{
-		{Name: "huge", Outcome: planned, page: strings.Repeat("x", review.MaxComment)},
-		{Name: "small", Outcome: planned, page: "a diff\n"},
-		{Name: "broken", Outcome: failed, Detail: "one\n/merge\n@everybody"},
+		withDiff("huge", long), withDiff("vast", long), withDiff("small", "a whole diff\n"),
+		{Name: "broken", Outcome: failed, Detail: "one\n/merge\n@everybody", Job: "lost", hasDiff: true},
 		{Name: "quiet", Outcome: unchanged},
 	})
-	const want = "## captf launch plan: 3 stacks, and 1 unchanged\n\n" +
-		"**This comment has no room for 1 of its diffs and rows. `captf plan show STACK` prints a diff.**\n" + `
-    STACK   OUTCOME  DETAIL
-    huge    planned  -
-    small   planned  -
-    broken  failed   one /merge @everybody
-
-a diff
-`
-	if got != want {
-		t.Errorf("got\n%.1000s", got)
+	for _, want := range []string{
+		"## captf launch plan: 4 stacks, and 1 unchanged\n\n    STACK", "\n    broken  failed   one /merge @everybody\n",
+		"huge.db (delete)", "vast.db (delete)", "a whole diff", "The diff of `lost` could not be read",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("the comment lacks %q", want)
+		}
+	}
+	if len(got) > review.MaxComment || len(got) < review.MaxComment*9/10 {
+		t.Errorf("the comment has %d bytes", len(got))
+	}
+	got = comment(naming.Plan, slices.Repeat([]row{withDiff("one", long)}, 300))
+	if len(got) > review.MaxComment || !strings.Contains(got, "This comment has no room for") {
+		t.Errorf("the comment for many stacks has %d bytes:\n%.300s", len(got), got)
 	}
 }

@@ -78,6 +78,7 @@ func TestGuessIsAnsweredWithTheCommand(t *testing.T) {
 		"apply prod -f envs/prod":        "captf launch apply prod -f envs/prod",
 		"plan prod -f envs/prod":         "captf launch plan prod -f envs/prod",
 		"plan prod":                      "captf launch plan prod",
+		"plan --changed":                 "captf launch plan --changed",
 		"plan -f show":                   "captf launch plan STACK -f show",
 		"-n apply destroy -auto-approve": "captf -n apply launch destroy STACK -auto-approve",
 		"apply prod -var a=secret -f $b": `captf launch apply prod -var a="${VALUE_OF_a?}" -f '$b'`,

@@ -76,7 +76,8 @@ func launchMeant(root *cobra.Command, args []string) []string {
 		}
 	}
 	meant := []string{"launch", args[at]}
-	if operands == 0 && !wantsHelp {
+	choosesStacks := slices.Contains(args, "--all") || slices.Contains(args, "--changed")
+	if operands == 0 && !wantsHelp && !choosesStacks {
 		meant = append(meant, "STACK")
 	}
 	return slices.Concat(args[:at], meant, args[at+1:])

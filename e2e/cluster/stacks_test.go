@@ -28,7 +28,7 @@ resource "time_sleep" "network" {
 output "cidr" { value = time_sleep.network.triggers.range }`
 
 const twoEnvironments = `
-defaults: {image: "localhost/captf-opentofu:dev", cli-config: cli.tfrc, job-patch: patch.yaml}
+defaults: {image: "localhost/captf-opentofu:dev", job-patch: patch.yaml}
 stacks:
   app-stage: {namespace: %[1]s, file: app, var-from: cidr=network-stage.cidr}
   app-prod: {namespace: %[2]s, file: app, var-from: cidr=network-prod.cidr}
@@ -48,15 +48,21 @@ func TestOutputReachesOnlyItsOwnAppThroughTwoApprovals(t *testing.T) {
 	stackFile := fmt.Sprintf(twoEnvironments, stage.object.Namespace, prod.object.Namespace)
 	repos, clone := gittest.New(t), t.TempDir()
 	repos.Commit("r", map[string]string{
-		"captf.yaml": stackFile, "network/main.tf": slowNetwork, "app/main.tf": string(app), "cli.tfrc": mirrortest.Config(url), "patch.yaml": spotPatch,
+		"captf.yaml": stackFile, "network/main.tf": slowNetwork, "app/main.tf": string(app), "patch.yaml": spotPatch,
 	})
 	repos.Git("r", "clone", ".", clone)
+
+	// An apply that uploads this file is not recorded, so it stays outside the repository.
+	cliConfig := filepath.Join(filetest.Tree(t, map[string]string{"cli.tfrc": mirrortest.Config(url)}), "cli.tfrc")
 
 	// captf runs a command in the clone, calls meanwhile, and returns the command's standard output.
 	captf := func(line string, meanwhile func(log *transcript.Transcript), shows ...string) string {
 		t.Helper()
 		ctx, cancel := context.WithTimeout(t.Context(), 3*limit)
 		defer cancel()
+		if strings.HasPrefix(line, "launch ") {
+			line += " --cli-config " + cliConfig
+		}
 		var out, log transcript.Transcript
 		cmd := exec.CommandContext(ctx, tools.Build(t, "./cmd/captf"), strings.Fields(line)...)
 		cmd.Dir, cmd.Stdout, cmd.Stderr = clone, &out, &log
@@ -91,7 +97,7 @@ func TestOutputReachesOnlyItsOwnAppThroughTwoApprovals(t *testing.T) {
 	second := captf("launch plan --changed", nil, "app-prod  planned…", "app-stage  unchanged…", "network-prod  unchanged…")
 	captf("launch apply --approve "+second, nil, `[app-prod] address = "10.3.0.10"`)
 
-	captf("stacks --changed", nil, "no stack has changed")
+	captf("launch plan --changed", nil, "network-prod  unchanged…", "app-prod  unchanged…")
 	if got := captf("output app-stage address --raw", nil); got != "10.1.0.10" {
 		t.Errorf("the other environment has the address %s", got)
 	}
