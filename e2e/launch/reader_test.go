@@ -30,7 +30,7 @@ output "login" {
 		server := kubetest.Shared(s)
 		login := server.Kubeconfig(s, s.object.Namespace, []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get", "list"}}})
 		root := strings.Replace(string(example), "in_cluster_config = true", fmt.Sprintf("config_path = %q\nnamespace = %q", login, s.object.Namespace), 1)
-		reader := newSiteOn(s.T, server, tools.Runtime{Path: s.runtime}, root+`resource "terraform_data" "user" { input = local.outputs.login }`)
+		reader := newSiteOn(s.T, server, tools.Runtime{Path: s.runtime}, root+`resource "terraform_data" "user" { input = data.terraform_remote_state.network.outputs.login }`)
 		reader.launch(0, "plan --image stock -f DIR --var suffix="+naming.Suffix(s.object))
 		if comment := reader.newPerson().wantSaid("captf plan show prod -o markdown", 0, "10.0.1.0/24", "terraform_data.user"); strings.Contains(comment+reader.log, "s3cret") {
 			s.Errorf("the password is shown:\n%s", reader.log)
