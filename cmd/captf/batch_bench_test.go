@@ -57,7 +57,8 @@ func newFleet(b *testing.B, stacks int, withReaders bool, delay time.Duration, e
 // endJobs plays the kubelet for the Jobs of a namespace, until the benchmark is over.
 func endJobs(b *testing.B, namespace string, delay time.Duration, end jobtest.End) {
 	ctx, client := b.Context(), kubetest.Shared(b).Clientset()
-	jobs, err := client.BatchV1().Jobs(namespace).Watch(ctx, metav1.ListOptions{})
+	// A watch from the newest version would time out, because this server's cache does not hear of that version.
+	jobs, err := client.BatchV1().Jobs(namespace).Watch(ctx, metav1.ListOptions{ResourceVersion: "0"})
 	check(b, err)
 	var running sync.WaitGroup
 	b.Cleanup(running.Wait)
@@ -82,7 +83,9 @@ func endJob(ctx context.Context, kubelet jobtest.Kubelet, job string, delay time
 
 // run runs captf as a process, and returns its output, its time and its peak memory in MiB.
 func (f fleet) run(line string) (string, time.Duration, float64) {
-	cmd := exec.CommandContext(f.Context(), must(os.Executable()), strings.Fields(line)...)
+	ctx, cancel := context.WithTimeout(f.Context(), 30*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, must(os.Executable()), strings.Fields(line)...)
 	cmd.Dir, cmd.Env = f.dir, []string{asProgram + "=1", "HOME=" + f.TempDir(), "PATH=" + os.Getenv("PATH"), "KUBECONFIG=" + f.kubeconfig}
 	began := time.Now()
 	out, err := cmd.CombinedOutput()
