@@ -81,8 +81,8 @@ func endJob(ctx context.Context, kubelet jobtest.Kubelet, job string, delay time
 	}
 }
 
-// run runs captf as a process, and returns its output, its time and its peak memory in MiB.
-func (f fleet) run(line string) (string, time.Duration, float64) {
+// run runs captf as a process, and returns its output, its time and what it has used.
+func (f fleet) run(line string) (string, time.Duration, *os.ProcessState) {
 	ctx, cancel := context.WithTimeout(f.Context(), 30*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, must(os.Executable()), strings.Fields(line)...)
@@ -92,7 +92,7 @@ func (f fleet) run(line string) (string, time.Duration, float64) {
 	if err != nil {
 		f.Fatalf("captf %s: %v\n%s", line, err, out)
 	}
-	return string(out), time.Since(began), float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss) / 1024
+	return string(out), time.Since(began), cmd.ProcessState
 }
 
 // BenchmarkSideBySide compares one command for sixteen stacks, whose plans each take 10 s, with a loop over them.
@@ -119,11 +119,12 @@ func BenchmarkUnchanged(b *testing.B) {
 			f := newFleet(b, stacks, true, 0, setsID("a"))
 			f.run("launch apply --all --auto-approve --concurrency 32")
 			for b.Loop() {
-				out, _, memory := f.run("launch plan --changed")
+				out, _, used := f.run("launch plan --changed")
 				if strings.Count(out, " unchanged ") != stacks {
 					b.Fatalf("a stack has changed:\n%.2000s", out)
 				}
-				b.ReportMetric(memory, "MiB")
+				b.ReportMetric(float64(used.SysUsage().(*syscall.Rusage).Maxrss)/1024, "MiB")
+				b.ReportMetric((used.UserTime() + used.SystemTime()).Seconds(), "cpu-s")
 			}
 		})
 	}
