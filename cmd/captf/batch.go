@@ -86,6 +86,7 @@ func (a *app) newBatch(ch *choice) *batch {
 		choice: ch, app: a, shared: &shared{file: ch.file}, console: console.New(a.streams.In, a.streams.ErrOut),
 		stacks: make([]schedule.Stack, n), rows: make([]row, n), interrupts: make([]chan os.Signal, n), events: make(chan event),
 	}
+	b.survey.RequiresApproval = ch.requiresApproval
 	indexes := map[string]int{}
 	for i, name := range ch.names {
 		indexes[name] = i

@@ -181,6 +181,7 @@ func TestWrongChoiceStartsNothing(t *testing.T) {
 		"drift --changed":                          "unknown flag",
 		"plan --all net":                           "--all cannot be combined",
 		"plan --changed --recorded":                "--recorded cannot be combined",
+		"plan net --require-approval":              "add --changed",
 		"plan net nte":                             `has no stack "nte"`,
 		"plan -o markdown":                         "want a STACK",
 		"plan --all -o yaml":                       "want json or markdown",

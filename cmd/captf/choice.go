@@ -62,6 +62,9 @@ func allowSeveral(c *cobra.Command, op naming.Op, run func(*cobra.Command) error
 	if op == naming.Plan || op == naming.Apply {
 		flags.Bool("changed", false, "choose the stacks of "+stackfile.Name+" that have changed since their last apply")
 	}
+	if op == naming.Plan {
+		flags.Bool("require-approval", false, "with --changed, also choose the stacks that do not require an approval yet, as an apply with this flag does")
+	}
 	flags.Int("concurrency", defaultConcurrency, "the `number` of stacks that are worked on at once")
 	flags.Lookup("output").Usage = "json prints the outcome, or with --dry-run the Job, as JSON; markdown prints a comment for a pull request (default: text)"
 	if approve := flags.Lookup("approve"); approve != nil {
@@ -71,6 +74,9 @@ func allowSeveral(c *cobra.Command, op naming.Op, run func(*cobra.Command) error
 	c.Use += "..."
 	checkOne, runOne := c.Args, c.RunE
 	c.Args = func(c *cobra.Command, args []string) error {
+		if op == naming.Plan && c.Flags().Changed("require-approval") && !isOn(c.Flags(), "changed") {
+			return cmdline.Usagef("--require-approval only helps a plan to choose stacks: add --changed, or leave it to the apply")
+		}
 		if wantsTable(c.Flags()) {
 			return nil
 		}
@@ -107,10 +113,12 @@ type choice struct {
 	// names has the chosen stacks, each after those that it reads.
 	names       []string
 	onlyChanged bool
-	hashes      map[string]string // of --approve, by stack
-	asks        bool              // each apply asks a person
-	concurrency int
-	format      string
+	// requiresApproval is true if a stack that does not require an approval yet counts as changed.
+	requiresApproval bool
+	hashes           map[string]string // of --approve, by stack
+	asks             bool              // each apply asks a person
+	concurrency      int
+	format           string
 	// flags has the typed flags that each stack's launch gets. global has those of them that every command of captf takes.
 	flags, global []string
 }
@@ -119,7 +127,7 @@ type choice struct {
 func (a *app) choose(c *cobra.Command) (*choice, error) {
 	flags := c.Flags()
 	_, op := stackfile.Declared(c.Annotations)
-	ch := &choice{op: op, onlyChanged: isOn(flags, "changed")}
+	ch := &choice{op: op, onlyChanged: isOn(flags, "changed"), requiresApproval: isOn(flags, "require-approval")}
 	ch.concurrency, _ = flags.GetInt("concurrency")
 	ch.format, _ = flags.GetString("output")
 	if ch.concurrency < 1 {
@@ -217,7 +225,7 @@ func (ch *choice) takeFlags(c *cobra.Command, args []string, namesOne bool) erro
 	known.AddFlagSet(c.Flags())
 	var refusal error
 	err := known.ParseAll(args, func(flag *pflag.Flag, value string) error {
-		if slices.Contains(ofChoice, flag.Name) {
+		if slices.Contains(ofChoice, flag.Name) || ch.op == naming.Plan && flag.Name == "require-approval" {
 			return nil
 		}
 		refusal = cmp.Or(refusal, ch.checkFlag(relaunch.Flag{Name: flag.Name, Value: value}, namesOne))

@@ -49,6 +49,9 @@ func (c Command) takes(key, named string) bool {
 	if c.Given.Lookup(key) == nil || c.Given.Changed(key) && !relaunch.Adds(key) {
 		return false
 	}
+	if key == "require-approval" && c.Op == naming.Plan { // a plan has this flag only to choose among several stacks
+		return false
+	}
 	repeatsLastApply := c.value("keep-root") != "false" && (!c.PlansOrApplies() || c.IsRecorded())
 	// A pipeline starts a recovery before any review, so the file's root module may be that of a pull request.
 	if c.Unrecorded && c.Op != naming.Recover && !c.PlansOrApplies() {

@@ -22,6 +22,9 @@ import (
 //
 // The zero value is ready, and is safe for concurrent use.
 type Survey struct {
+	// RequiresApproval judges each stack as for an apply with --require-approval, which the launch of a plan cannot have.
+	RequiresApproval bool
+
 	files folder.Cache
 
 	mu         sync.Mutex
@@ -68,7 +71,7 @@ func (s *Survey) Change(ctx context.Context, e Env, o *Options, arg string) (why
 	if last == nil || last.Record.Digest == "" {
 		return "has no recorded apply to compare with", nil
 	}
-	if !last.RequiresApproval && (o.requireApproval || e.Listed != nil && e.Listed.Value("require-approval") == "true") {
+	if !last.RequiresApproval && (s.RequiresApproval || o.requireApproval || e.Listed != nil && e.Listed.Value("require-approval") == "true") {
 		return "does not require an approval yet", nil
 	}
 	e.Say = func(string, ...any) {}
