@@ -34,7 +34,9 @@ const (
 	pullRequest = "pull_request"
 	push        = "push"
 	schedule    = "schedule"
-	dispatch    = "workflow_dispatch"
+	dispatch    = "workflow_dispatch" // by hand
+	// restart is the event with which an apply starts the pipeline again. The service that gets the request names it.
+	restart = "restart"
 )
 
 const (
@@ -65,15 +67,21 @@ type pipeline struct {
 	// cancelAt, if set, makes a script die once it has printed this text. No pod runs meanwhile.
 	cancelAt string
 
+	// release, if set, is the commit whose examples run in place of today's.
+	release string
+
 	environ  []string
 	checkout string
 	output   string // of the scripts since the last checkout
 
 	mu       sync.Mutex
-	comments []string // on the pull request; the first is a colleague's, and looks like the pipeline's
+	comments []string // on the pull request; the first is a colleague's, and looks like the pipeline's; a deleted one is empty
+	restarts int      // that the service was asked for, and that have not run yet
 }
 
-func eachService(t *testing.T, test func(*pipeline, service)) {
+func eachService(t *testing.T, test func(*pipeline, service)) { eachServiceOf(t, "", test) }
+
+func eachServiceOf(t *testing.T, release string, test func(*pipeline, service)) {
 	t.Parallel()
 	services := map[string]func(*pipeline) service{
 		"github": func(p *pipeline) service { return newGitHub(p) },
@@ -82,13 +90,14 @@ func eachService(t *testing.T, test func(*pipeline, service)) {
 	for _, name := range tools.Sample(t, []string{"github", "gitlab"}) {
 		t.Run(name, func(t *testing.T) {
 			p := newPipeline(t)
+			p.release = release
 			test(p, services[name](p))
 		})
 	}
 }
 
 func newPipeline(t *testing.T) *pipeline {
-	p := &pipeline{site: newSite(t, tools.Runtimes(t)[0], ""), repos: gittest.New(t), comments: []string{"<!-- captf prod -->"}}
+	p := &pipeline{site: newSite(t, tools.Runtimes(t)[0], ""), repos: gittest.New(t), comments: []string{"<!-- captf plan -->"}}
 	p.files = p.withFiles()
 	p.secret = exampleSecret
 	p.listStacks("", "prod")
@@ -122,6 +131,19 @@ func (p *pipeline) listStacks(namespace string, names ...string) {
 	p.commit("main", map[string]string{"captf.yaml": text})
 }
 
+// readExample reads a file of examples/pipelines.
+func (p *pipeline) readExample(name string, into any) {
+	if p.release == "" {
+		p.readYAML(filepath.Join(tools.Root(p), "examples/pipelines", name), into)
+		return
+	}
+	text, err := exec.Command("git", "show", p.release+":examples/pipelines/"+name).Output()
+	if err != nil {
+		p.Fatalf("read the examples of %s: %v; in a shallow clone, run: git fetch --unshallow", p.release, err)
+	}
+	p.check(yaml.Unmarshal(text, into))
+}
+
 func (p *pipeline) readYAML(path string, into any) {
 	text, err := os.ReadFile(path)
 	p.check(err)
@@ -149,8 +171,12 @@ func (p *pipeline) commitToLFS(name, content string) {
 // trigger returns the branch that an event is about, and its present commit.
 func (p *pipeline) trigger(event string) (branch, commit string) {
 	branch = "main"
-	if event == pullRequest {
+	switch event {
+	case pullRequest:
 		branch = pullRequestBranch
+	case restart:
+		p.wantRestarts(1)
+		p.restarts = 0
 	}
 	return branch, p.repos.Git("infra", "rev-parse", branch)
 }
@@ -239,6 +265,16 @@ func (p *pipeline) wantOutput(texts ...string) {
 	}
 }
 
+// wantRestarts judges how often the pipeline has asked to be started again since it last was.
+func (p *pipeline) wantRestarts(want int) {
+	p.Helper()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.restarts != want {
+		p.Fatalf("the pipeline has asked for %d restarts, want %d\n%s", p.restarts, want, p.output)
+	}
+}
+
 // wantComments wants one comment of the pipeline for each text, in this order.
 func (p *pipeline) wantComments(texts ...string) {
 	p.Helper()
@@ -247,7 +283,8 @@ func (p *pipeline) wantComments(texts ...string) {
 	has := func(comment, text string) bool {
 		return strings.Contains(comment, text) && !strings.Contains(comment, exampleSecret)
 	}
-	if !slices.EqualFunc(p.comments[1:], texts, has) {
+	left := slices.DeleteFunc(slices.Clone(p.comments[1:]), func(comment string) bool { return comment == "" })
+	if !slices.EqualFunc(left, texts, has) {
 		p.Errorf("the comments are %q, want a colleague's and %q\n%s", p.comments, texts, p.output)
 	}
 }

@@ -9,12 +9,9 @@ import (
 	"net/http/httptest"
 	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
-
-	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // gitHub runs the steps of github.yml. It knows only the expressions that the steps have.
@@ -24,13 +21,14 @@ type gitHub struct {
 		Name string
 		Env  map[string]string
 		Jobs map[string]struct {
-			Env   map[string]string
-			Steps []gitHubStep
+			Env, Permissions map[string]string
+			Steps            []gitHubStep
 		}
 	}
-	values map[string]string // of the expressions
-	api    string
-	runs   int
+	values  map[string]string // of the expressions
+	api     string
+	runs    int
+	summary string // of the last job
 }
 
 type gitHubStep struct {
@@ -44,11 +42,11 @@ type gitHubStep struct {
 
 func newGitHub(p *pipeline) *gitHub {
 	g := &gitHub{pipeline: p, values: map[string]string{
-		"vars.CAPTF_HAS_REVIEWERS": "true", "inputs.hash": "",
+		"vars.CAPTF_HAS_REVIEWERS": "true", "inputs.stack": "", "inputs.hash": "",
 		"github.server_url": "https://github.example", "github.repository": "team/infra", "github.token": "token",
 		"github.event.number": "7", "github.run_attempt": "1",
 	}}
-	p.readYAML(filepath.Join(tools.Root(p), "examples/pipelines/github.yml"), &g.workflow)
+	p.readExample("github.yml", &g.workflow)
 	api := httptest.NewServer(g)
 	p.Cleanup(api.Close)
 	g.api = api.URL
@@ -58,7 +56,14 @@ func newGitHub(p *pipeline) *gitHub {
 func (g *gitHub) start(event string, code int) map[string]applyJob {
 	g.Helper()
 	branch, commit := g.trigger(event)
+	if event == restart {
+		event = dispatch
+	}
 	g.values["github.ref"] = branch
+	if event == dispatch { // a person may choose any branch
+		g.values["github.ref"] = pullRequestBranch
+	}
+	g.values["github.event_name == 'pull_request' && github.ref || 'main'"] = branch
 	outputs := g.runJob("plan", event, commit, code)
 	var matrix []struct{ Stack, Hash string }
 	g.check(json.Unmarshal([]byte(cmp.Or(strings.TrimPrefix(outputs, "waiting="), "[]")), &matrix))
@@ -83,7 +88,8 @@ func (g *gitHub) runJob(name, event, commit string, want int) string {
 	temp := g.TempDir()
 	predefined := map[string]string{
 		"GITHUB_EVENT_NAME": event, "GITHUB_WORKFLOW": g.workflow.Name, "GITHUB_API_URL": g.api, "GITHUB_REPOSITORY": "team/infra",
-		"RUNNER_TEMP": temp, "GITHUB_OUTPUT": temp + "/outputs", "GITHUB_STEP_SUMMARY": temp + "/summary",
+		"GITHUB_WORKFLOW_REF": "team/infra/.github/workflows/infra.yml@refs/heads/main",
+		"RUNNER_TEMP":         temp, "GITHUB_OUTPUT": temp + "/outputs", "GITHUB_STEP_SUMMARY": temp + "/summary",
 	}
 	job := g.workflow.Jobs[name]
 	code := 0
@@ -105,16 +111,23 @@ func (g *gitHub) runJob(name, event, commit string, want int) string {
 		code = cmp.Or(code, got)
 	}
 	g.wantCode(code, want)
+	summary, _ := os.ReadFile(predefined["GITHUB_STEP_SUMMARY"])
+	g.summary = string(summary)
 	outputs, _ := os.ReadFile(predefined["GITHUB_OUTPUT"])
 	return strings.TrimSpace(string(outputs))
 }
 
 // isDue reports whether a step runs after the earlier steps have ended with code.
 func (g *gitHub) isDue(step gitHubStep, event string, code int) bool {
+	hasInputs := g.values["inputs.stack"]+g.values["inputs.hash"] != ""
 	switch step.If {
 	case "":
 		return code == 0
-	case "github.event_name != 'workflow_dispatch'":
+	case "${{ !inputs.stack && !inputs.hash }}":
+		return code == 0 && !hasInputs
+	case "inputs.stack || inputs.hash":
+		return code == 0 && hasInputs
+	case "github.event_name != 'workflow_dispatch'": // this and the next are the last release's
 		return code == 0 && event != dispatch
 	case "github.event_name == 'workflow_dispatch'":
 		return code == 0 && event == dispatch
@@ -147,7 +160,7 @@ func (g *gitHub) expandAll(env map[string]string) map[string]string {
 	return expanded
 }
 
-// ServeHTTP serves the comments on pull request 7.
+// ServeHTTP serves the comments on pull request 7, and takes requests to start the workflow.
 func (g *gitHub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -156,7 +169,7 @@ func (g *gitHub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Body string            `json:"body"`
 		User map[string]string `json:"user"`
 	}
-	var sent comment
+	var sent struct{ Body, Ref string }
 	_ = json.NewDecoder(r.Body).Decode(&sent)
 	switch r.Header.Get("Authorization") + " " + r.Method + " " + strings.TrimPrefix(r.URL.Path, "/repos/team/infra/issues/") {
 	case "Bearer token GET 7/comments":
@@ -171,6 +184,15 @@ func (g *gitHub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "Bearer token PATCH comments/1", "Bearer token PATCH comments/2":
 		id, _ := strconv.Atoi(path.Base(r.URL.Path))
 		g.comments[id] = sent.Body
+	case "Bearer token DELETE comments/1", "Bearer token DELETE comments/2":
+		id, _ := strconv.Atoi(path.Base(r.URL.Path))
+		g.comments[id] = ""
+	case "Bearer token POST /repos/team/infra/actions/workflows/infra.yml/dispatches":
+		if sent.Ref != "main" || g.workflow.Jobs["apply"].Permissions["actions"] != "write" {
+			http.Error(w, "", http.StatusForbidden)
+			return
+		}
+		g.restarts++
 	default:
 		http.NotFound(w, r)
 	}

@@ -13,35 +13,37 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // gitLab runs the scripts of gitlab.yml, and of the child pipeline that its job plan writes.
 type gitLab struct {
 	*pipeline
 	file struct {
-		Default   struct{ Image string }
-		Variables map[string]string
-		Base      gitLabJob `json:".captf"`
-		Plan      gitLabJob
-		Apply     gitLabJob `json:".apply"`
+		Default       struct{ Image string }
+		Variables     map[string]string
+		Base          gitLabJob `json:".captf"`
+		Plan, Approve gitLabJob
+		Apply         gitLabJob `json:".apply"`
 	}
-	api  string
-	jobs int
+	triggerToken string // the value of the CI/CD variable
+	api          string
+	jobs         int
 }
 
 type gitLabJob struct {
 	Extends, When string
+	Rules         []gitLabRule
 	Variables     map[string]string
 	BeforeScript  []string `json:"before_script"`
 	Script        []string
 	AfterScript   []string `json:"after_script"`
 }
 
+type gitLabRule struct{ If string }
+
 func newGitLab(p *pipeline) *gitLab {
-	g := &gitLab{pipeline: p}
-	p.readYAML(filepath.Join(tools.Root(p), "examples/pipelines/gitlab.yml"), &g.file)
+	g := &gitLab{pipeline: p, triggerToken: "trigger-token"}
+	p.readExample("gitlab.yml", &g.file)
 	if g.file.Plan.Extends != ".captf" || g.file.Apply.Extends != ".captf" || g.file.Apply.When != "manual" {
 		p.Fatal("want that both jobs extend .captf, and that the apply is manual")
 	}
@@ -57,12 +59,13 @@ func newGitLab(p *pipeline) *gitLab {
 func (g *gitLab) start(event string, code int) map[string]applyJob {
 	g.Helper()
 	_, commit := g.trigger(event)
-	source := event
-	if event == pullRequest {
-		source = "merge_request_event"
+	source := cmp.Or(map[string]string{pullRequest: "merge_request_event", dispatch: "web", restart: "trigger"}[event], event)
+	if !slices.ContainsFunc(g.file.Plan.Rules, func(rule gitLabRule) bool { return strings.Contains(rule.If, source) }) {
+		g.Fatalf("no rule of the job plan names the source %s", source)
 	}
 	g.runJob(g.file.Plan, nil, source, commit, code)
-	if code == cancelled {
+	isApproved := slices.ContainsFunc(g.file.Approve.Rules, func(rule gitLabRule) bool { return strings.Contains(rule.If, source) })
+	if code == cancelled || !isApproved {
 		return nil
 	}
 	var child map[string]json.RawMessage
@@ -89,7 +92,7 @@ func (g *gitLab) runJob(job gitLabJob, variables map[string]string, source, comm
 	g.Helper()
 	g.jobs++
 	env := map[string]string{
-		"COMMENT_TOKEN": "token", "EXAMPLE_SECRET": g.secret,
+		"COMMENT_TOKEN": "token", "TRIGGER_TOKEN": g.triggerToken, "EXAMPLE_SECRET": g.secret,
 		"CI_PIPELINE_SOURCE": source, "CI_DEFAULT_BRANCH": "main", "CI_JOB_URL": "https://gitlab.example/jobs/" + strconv.Itoa(g.jobs),
 		"CI_API_V4_URL": g.api, "CI_PROJECT_ID": "3", "CI_MERGE_REQUEST_IID": "7",
 	}
@@ -103,7 +106,7 @@ func (g *gitLab) runJob(job gitLabJob, variables map[string]string, source, comm
 	g.wantCode(g.shell(strings.Join(g.file.Base.AfterScript, "\n"), env, variables), 0)
 }
 
-// ServeHTTP serves the comments on merge request 7.
+// ServeHTTP serves the comments on merge request 7, and takes requests to start the pipeline.
 func (g *gitLab) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -131,6 +134,15 @@ func (g *gitLab) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "token PUT notes/1", "token PUT notes/2":
 		id, _ := strconv.Atoi(path.Base(r.URL.Path))
 		g.comments[id] = r.FormValue("body")
+	case "token DELETE notes/1", "token DELETE notes/2":
+		id, _ := strconv.Atoi(path.Base(r.URL.Path))
+		g.comments[id] = ""
+	case " POST /projects/3/trigger/pipeline":
+		if r.FormValue("token") != "trigger-token" || r.FormValue("ref") != "main" {
+			http.NotFound(w, r)
+			return
+		}
+		g.restarts++
 	default:
 		http.NotFound(w, r)
 	}
