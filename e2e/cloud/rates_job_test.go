@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -56,6 +57,7 @@ var jobRows = []jobRow{
 	{"bootstrap", "bootstrap", 1, harness.Rate{Finished: 72, Of: 72}, everythingIn("*"), nil},
 	{"without-crds", "bootstrap", 1, harness.Rate{Finished: 72, Of: 72}, everythingIn("", rbacv1.GroupName), nil},
 	{"adopting", "bootstrap", 1, harness.Rate{Finished: 24, Of: 24}, everythingIn("*"), []string{"--adopt-by-name"}},
+	{"second-day", "second-day", 2, harness.Rate{Finished: 20, Of: 20}, everythingIn("", rbacv1.GroupName), nil},
 	{"tenants", "tenants", 1, harness.Rate{Finished: 20, Of: 20}, configMaps, nil},
 	{"installs", "charts", 1, harness.Rate{Finished: 10, Of: 10}, everythingIn("*"), nil},
 	{"upgrades", "charts", 2, harness.Rate{Finished: 6, Of: 6}, everythingIn("*"), nil},
@@ -222,14 +224,22 @@ func awaitOutput(t *testing.T, l *harness.Live, holds func(stdout string) bool) 
 }
 
 var (
-	planSummary = regexp.MustCompile(`Plan: (\d+) to add, (\d+) to change`)
+	planSummary = regexp.MustCompile(`Plan: (\d+) to add, (\d+) to change, (\d+) to destroy`)
 	changeEnds  = regexp.MustCompile(`: \w+ complete after`)
 )
 
-// changesHaveEnded is for a plan that has only creates, or only updates.
+// changesHaveEnded counts a replacement as two changes, as the plan's summary does.
 func changesHaveEnded(stdout string) bool {
-	ended := len(changeEnds.FindAllString(stdout, -1))
-	return ended > 0 && slices.Contains(planSummary.FindStringSubmatch(stdout), fmt.Sprint(ended))
+	summary := planSummary.FindStringSubmatch(stdout)
+	if summary == nil {
+		return false
+	}
+	planned := 0
+	for _, digits := range summary[1:] {
+		count, _ := strconv.Atoi(digits)
+		planned += count
+	}
+	return planned > 0 && len(changeEnds.FindAllString(stdout, -1)) == planned
 }
 
 func (s *jobSite) measure(t *testing.T) undisturbed {

@@ -28,7 +28,6 @@ func (d *Document) SetAside(addresses, deleted map[string]bool) {
 				i["index_key"] = encode(key + deletedSuffix)
 			case addresses[at]:
 				i["index_key"] = encode(key)
-				i["create_before_destroy"] = encode(true)
 			}
 		}
 	}
@@ -53,6 +52,7 @@ func (d *Document) PutBack() {
 						continue
 					}
 					i["deposed"] = encode(NewUUID()[:8])
+					i["create_before_destroy"] = encode(true)
 				}
 			}
 			kept = append(kept, i)

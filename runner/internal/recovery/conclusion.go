@@ -81,7 +81,7 @@ func (w *worklist) whyNotImported(a *attempt, accepted *receipt) string {
 func (w *worklist) withoutReplaced(state tfstate.File) tfstate.File {
 	state.Instances = maps.Clone(state.Instances)
 	for _, a := range w.attempts {
-		if a.entry.DeletesFirst && a.inState() {
+		if a.deletesFirst() && a.inState() {
 			delete(state.Instances, a.address)
 		}
 	}
