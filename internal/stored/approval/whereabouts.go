@@ -9,9 +9,11 @@ type Whereabouts struct {
 	Moved bool `json:"moved,omitempty"`
 	// Destroying is true from the start of a destroy that has found its objects, until a destroy or an apply succeeds.
 	Destroying bool `json:"destroying,omitempty"`
-	// Applying is true from the start of an apply that may itself lose the only evidence of its place, until a destroy or an
-	// apply succeeds. That is a state's first apply, or one that was interrupted while it installed a Helm release.
+	// Applying is true from the start of a state's first apply, until a destroy or an apply succeeds. That apply may itself
+	// be why the state's objects are missing.
 	Applying bool `json:"applying,omitempty"`
+	// Installing has the addresses of the Helm releases whose install was interrupted, until a destroy or an apply succeeds.
+	Installing []string `json:"installing,omitempty"`
 	// Strayed names the places of an apply that could not be stopped in time, so that the state may be that of the wrong
 	// place. It stays until somebody approves a plan, or restores the state.
 	Strayed string `json:"strayed,omitempty"`
@@ -19,5 +21,5 @@ type Whereabouts struct {
 
 // IsZero reports whether nothing is recorded.
 func (w Whereabouts) IsZero() bool {
-	return len(w.Places) == 0 && !w.Moved && !w.Destroying && !w.Applying && w.Strayed == ""
+	return len(w.Places) == 0 && !w.Moved && !w.Destroying && !w.Applying && len(w.Installing) == 0 && w.Strayed == ""
 }

@@ -68,7 +68,8 @@ type Findings struct {
 	StateMayBeForeign bool
 	// IsStateLost is true if the root module's own backend no longer has the state in which the last run has left resources.
 	IsStateLost bool
-	// LacksApply reports whether the stack's history has no successful apply. It is nil if the run has no history.
+	// LacksApply reports whether the stack's history shows no successful apply since its last destroy, or cannot be read. It
+	// is nil if the run has no history.
 	LacksApply func() bool
 	// Git is nil unless a program of the root module may ask git a question that has no answer.
 	Git *input.GitWatch

@@ -90,10 +90,10 @@ func (p *placeCheck) isFirstApply() bool {
 }
 
 // comparesReleases reports whether [placement.JudgeReleases] counts. Under CAPTF nobody could approve a destroy after its
-// verdict, and an interrupted apply may itself have installed a release again.
+// verdict.
 func (p *placeCheck) comparesReleases() bool {
 	isHelm := func(source string) bool { return path.Base(source) == "helm" }
-	return !p.UnderCAPTF && !p.before.Applying && !p.Steps.SkipsRefresh() && slices.ContainsFunc(p.Dir.Providers(), isHelm)
+	return !p.UnderCAPTF && !p.Steps.SkipsRefresh() && slices.ContainsFunc(p.Dir.Providers(), isHelm)
 }
 
 func (p *placeCheck) need(ctx context.Context) need {
@@ -155,7 +155,7 @@ func (p *placeCheck) suspect(ctx context.Context, made *madePlan) (suspicion pla
 	} else if f.CountsLosses || p.comparesReleases() || f.Recorded.HaveMoved(f.Seen) { // otherwise no object can matter
 		f.Objects, err = p.refreshedObjects(ctx, made)
 		if suspicion = placement.Judge(f); suspicion.Why == "" && p.comparesReleases() {
-			suspicion = placement.JudgeReleases(f)
+			suspicion = placement.JudgeReleases(f, p.before.Installing)
 		}
 	}
 	p.hasPassed, p.hasMany = err == nil && suspicion.Why == "", len(f.Objects) >= placement.MinLost

@@ -307,17 +307,21 @@ func TestApprovalCoversAMoveOnlyIfItsPlanHadTheSuspicion(t *testing.T) {
 }
 
 // A recovery that cannot trust its journal leaves the old release in the state.
-func TestReleaseThatADeadRunMayHaveInstalledIsNotCompared(t *testing.T) {
-	for at, compares := range map[string]bool{release: false, configMap: true} {
-		s := newStack(t, "helm")
-		must(t, os.WriteFile(s.dir.LockFile(), []byte("provider \"registry.opentofu.org/hashicorp/helm\" {\n  version = \"1.0.0\"\n}\n"), 0o600))
-		s.first = func(o *Operation, ctx context.Context) error {
-			err := o.Resumption.Open(ctx, true, false)
-			o.place.SeeJournal(ctx, journal.Journal{Runs: []journal.Run{{Entries: []journal.Entry{{Address: at}}}}})
-			return err
-		}
-		if s.run(naming.Recover, 0); s.last.place.comparesReleases() != compares {
-			t.Errorf("after an interrupted create of %s, releases are compared: %t", at, !compares)
-		}
+func TestInterruptedInstallIsOnRecordUntilAnApplySucceeds(t *testing.T) {
+	s := newPlacedStack(t, "")
+	s.first = func(o *Operation, ctx context.Context) error {
+		err := o.Resumption.Open(ctx, true, false)
+		o.place.SeeJournal(ctx, journal.Journal{Runs: []journal.Run{{Entries: []journal.Entry{
+			{Address: release, Status: journal.Started}, {Address: "helm_release.later", Status: journal.Planned}, {Address: configMap, Status: journal.Started},
+		}}}})
+		return err
 	}
+	s.run(naming.Recover, 0)
+	s.first, s.Pending = nil, []string{dependent}
+	s.fail(dependent)
+	if got := s.whereabouts().Installing; !slices.Equal(got, []string{release}) {
+		t.Errorf("on record: %q", got)
+	}
+	s.apply(0)
+	s.wantOnRecord()
 }

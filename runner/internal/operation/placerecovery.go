@@ -27,9 +27,14 @@ func (p *placeCheck) SeeJournal(ctx context.Context, j journal.Journal) {
 	if !p.isOn() {
 		return
 	}
-	isRelease := func(e journal.Entry) bool { return address.Type(e.Address) == provider.HelmType }
 	for _, run := range j.Runs {
-		p.before.Applying = p.before.Applying || slices.ContainsFunc(run.Entries, isRelease) || p.isFirstApply()
+		p.before.Applying = p.before.Applying || p.isFirstApply()
+		for _, e := range run.Entries {
+			mayBeInstalled := address.Type(e.Address) == provider.HelmType && (e.Begun() || run.InDoubt(e))
+			if mayBeInstalled && !slices.Contains(p.before.Installing, e.Address) {
+				p.before.Installing = append(slices.Clip(p.before.Installing), e.Address)
+			}
+		}
 		p.before.Places = placement.Places(run.Places).ReplacedBy(p.before.Places)
 	}
 	p.Resumption.NoteWhereabouts(ctx, p.before)

@@ -144,6 +144,9 @@ func (p *placeCheck) record(ctx context.Context, hasSucceeded bool) {
 		Destroying: !hasSucceeded && (old.Destroying || p.Destroys() && p.hasMany),
 		Applying:   !hasSucceeded && (old.Applying || p.hasMany && p.isFirstApply()),
 	}
+	if !hasSucceeded || isTargeted {
+		kept.Installing = old.Installing
+	}
 	if hasSucceeded && p.Destroys() && !isTargeted {
 		kept = approval.Whereabouts{}
 	}

@@ -38,8 +38,19 @@ func TestReleaseOfAnotherTimeIsInAnotherCluster(t *testing.T) {
 		"the server is the same":    {Facts{Objects: releases(v3, 2), Recorded: servers("a"), Seen: servers("a")}, false},
 		"the root has the cluster":  {Facts{Objects: dependingOn("aws_eks_cluster.a", 1, releases(v3, 2))}, false},
 	} {
-		if s := JudgeReleases(row.facts); (s.Why != "") != row.stops {
+		if s := JudgeReleases(row.facts, nil); (s.Why != "") != row.stops {
 			t.Errorf("%s: %+v", name, s)
 		}
+	}
+}
+
+func TestInterruptedInstallExcusesOnlyItsOwnRelease(t *testing.T) {
+	const metadata = `{"first_deployed": %d}`
+	installing := []string{"helm_release.a[0]"}
+	if s := JudgeReleases(Facts{Objects: releases(metadata, 2)}, installing); s.Why != "" {
+		t.Errorf("the release itself: %+v", s)
+	}
+	if s := JudgeReleases(Facts{Objects: releases(metadata, 2, 2)}, installing); !slices.Equal(s.Objects, []string{"helm_release.a[1]"}) {
+		t.Errorf("beside another: %+v", s)
 	}
 }

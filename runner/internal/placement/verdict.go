@@ -67,10 +67,12 @@ func (f Facts) judge(c configuration) Suspicion {
 }
 
 // JudgeReleases gives the verdict on the Helm releases of a plan. Each cluster of a team often has a release of the same
-// name, which a refresh takes for the stored one.
-func JudgeReleases(f Facts) (s Suspicion) {
+// name, which a refresh takes for the stored one. The argument installing has the addresses of those that an interrupted
+// apply may itself have installed again.
+func JudgeReleases(f Facts, installing []string) (s Suspicion) {
+	isOther := func(o Object) bool { return o.isOtherRelease() && !slices.Contains(installing, o.Address) }
 	for _, c := range byConfiguration(f.Objects) {
-		if others := c.addresses(Object.isOtherRelease); len(others) > 0 && !c.isProven() && !c.isHosted() && !f.provesCluster() {
+		if others := c.addresses(isOther); len(others) > 0 && !c.isProven() && !c.isHosted() && !f.provesCluster() {
 			s.Why = "Helm has found a release of the same name that was installed at another time, and nothing shows that it works where the last apply did"
 			s.Objects = append(s.Objects, others...)
 		}
