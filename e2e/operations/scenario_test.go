@@ -181,7 +181,11 @@ func (r row) test(t *testing.T, f *harness.Fixture) {
 	}
 	o := f.Must(t, r.code, r.op, r.flags...)
 	// Only a local run has somebody to show a refused plan to.
-	if diff := cmp.Diff(r.steps, strings.TrimSuffix(o.Steps(), " show")); diff != "" {
+	steps := strings.TrimSuffix(o.Steps(), " show")
+	if r.code == result.ExitFailed { // the runner reads a state outside Secrets for the values that its error must hide
+		steps = strings.TrimSuffix(steps, " state-pull")
+	}
+	if diff := cmp.Diff(r.steps, steps); diff != "" {
 		t.Errorf("steps (-want +got):\n%s", diff)
 	}
 	after := harness.ParseState(t, f.Backend.State(t))
