@@ -139,7 +139,7 @@ func writeUnfinished(ctx context.Context, roots rootstore.Store, apply *Run, nex
 
 // writeTargeted updates the record of targeted applies. For an unfinished apply it keeps the root module. For a
 // successful apply it leaves only a mark, if its inputs differ from those that a destroy would take. The mark has
-// [Record.Diverged] if the root module differs. next is nil if the apply keeps no record.
+// the [Record.Provenance], and [Record.Diverged] if the root module differs. next is nil if the apply keeps no record.
 func writeTargeted(ctx context.Context, roots rootstore.Store, apply *Run, next *Record) error {
 	diverged, hasOtherValues, err := diverges(ctx, roots, next)
 	if err != nil {
@@ -163,6 +163,9 @@ func writeTargeted(ctx context.Context, roots rootstore.Store, apply *Run, next 
 	}
 	kept := cmp.Or(last, storedFor(apply, &Record{}))
 	kept.Diverged = kept.Diverged || diverged
+	if next != nil {
+		kept.Provenance = cmp.Or(next.Provenance, kept.Provenance)
+	}
 	return kept.write(ctx, roots, rootstore.Targeted)
 }
 

@@ -39,6 +39,8 @@ type Facts struct {
 	Modules string
 	// Edit names an import or a state mv since the last apply, such as "the import of job J".
 	Edit string
+	// Partial has the facts for each unfinished or targeted apply since the last complete one, with that apply as Last.
+	Partial []Facts
 }
 
 // Doubt says why the inputs of an apply may not be the next ones of its stack. It is zero if there is no reason.
@@ -71,6 +73,9 @@ func Compare(f Facts) Doubt {
 	} else {
 		root, files := f.compareRoots(), f.compareFiles()
 		d = Doubt{Differs: cmp.Or(files.Differs, f.missedVariables(), root.Differs), Unproven: cmp.Or(root.Unproven, files.Unproven)}
+		for _, partial := range f.Partial {
+			d.Differs = cmp.Or(d.Differs, partial.lacksPartial())
+		}
 	}
 	if f.Edit != "" && (f.Repeats || f.hasSameInputs()) {
 		d.Differs = f.Edit + " has edited the state, and this run has the root module from before that edit: apply the folder that fits the edit, with -f"
@@ -93,7 +98,7 @@ func (f Facts) compareRoots() Doubt {
 	case now.Commit != last.Commit && (f.Kinship == Behind || last.descendsFrom(now.Commit)):
 		return Doubt{Differs: fmt.Sprintf("the checkout is at commit %.8s, an ancestor of the applied commit %.8s", now.Commit, last.Commit)}
 	case f.Standing == Stale:
-		return Doubt{Differs: fmt.Sprintf("the checkout lacks commit %.8s of the trunk, which is applied already, so merge or rebase first", last.Trunk.Commit)}
+		return Doubt{Differs: last.Trunk.lacked()}
 	case now.Folder != last.Folder:
 		return Doubt{Unproven: fmt.Sprintf("this run has the folder %q, and the last apply had %q", now.Folder, last.Folder)}
 	case now.Commit == last.Commit || f.Kinship == Related || now.descendsFrom(last.Commit):
@@ -102,11 +107,16 @@ func (f Facts) compareRoots() Doubt {
 	return Doubt{Unproven: fmt.Sprintf("commit %.8s is not known to follow the applied commit %.8s, so it may be of another repository", now.Commit, last.Commit)}
 }
 
-func (f Facts) missedVariables() string {
-	missed := slices.DeleteFunc(slices.Clone(f.Missable), func(name string) bool {
+// missed returns those of Missable that have no value now.
+func (f Facts) missed() []string {
+	return slices.DeleteFunc(slices.Clone(f.Missable), func(name string) bool {
 		_, hasValue := f.Now.Values[name]
 		return hasValue
 	})
+}
+
+func (f Facts) missedVariables() string {
+	missed := f.missed()
 	if len(missed) == 0 {
 		return ""
 	}

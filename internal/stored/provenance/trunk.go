@@ -1,6 +1,9 @@
 package provenance
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // A stack never goes back on the trunk, the branch into which work is merged. A branch that began before a colleague's
 // merge was applied lacks that colleague's resources. Only the trunk's commits count, because those of other branches
@@ -14,6 +17,11 @@ type Trunk struct {
 }
 
 func (t Trunk) descendsFrom(commit string) bool { return slices.Contains(t.Ancestors, short(commit)) }
+
+// lacked returns the reason to doubt a [Stale] checkout.
+func (t Trunk) lacked() string {
+	return fmt.Sprintf("the checkout lacks commit %.8s of the trunk, which is applied already, so merge or rebase first", t.Commit)
+}
 
 // History is what a clone knows of its checked-out commit, and of the [Trunk] of the last apply.
 type History struct {

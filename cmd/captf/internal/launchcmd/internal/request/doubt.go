@@ -23,8 +23,13 @@ func (o *Object) judgeSource(in *inputs, last *launch.Record, now *state.Summary
 		return
 	}
 	facts := in.sourceFacts(last, d.Reapplies())
+	if last != nil && !facts.Repeats && in.folder != nil {
+		for _, partial := range last.Partial {
+			facts.Partial = append(facts.Partial, in.sourceFacts(&partial, false))
+		}
+	}
 	if d.Op == naming.Apply {
-		in.Provenance = in.provenanceOf(facts, last, typedVariables(withShellVariables(o.command, in.shell.taken)))
+		in.Provenance = in.provenanceOf(facts, last, typedVariables(withShellVariables(o.command, in.shell.taken)), d.Scope.Targeted())
 	}
 	if facts.Repeats {
 		o.origin.checkout = checkout{commit: facts.Last.Commit, changed: facts.Last.Changed}
@@ -42,7 +47,7 @@ func (o *Object) judgeSource(in *inputs, last *launch.Record, now *state.Summary
 }
 
 // provenanceOf returns what an apply records of its source. typed has the variables from the shell or a typed --var.
-func (in inputs) provenanceOf(facts provenance.Facts, last *launch.Record, typed []string) string {
+func (in inputs) provenanceOf(facts provenance.Facts, last *launch.Record, typed []string, isTargeted bool) string {
 	source := facts.Now.Source
 	source.Files = in.variableSources // the folder's own are in the record anyway
 	switch {
@@ -53,6 +58,7 @@ func (in inputs) provenanceOf(facts provenance.Facts, last *launch.Record, typed
 		source.Typed = append(source.Typed, typed...)
 	case in.folder != nil:
 		source.Typed = in.folder.missable(typed, in)
+		source = source.After(facts.Partial, isTargeted)
 	}
 	source.Typed = slices.Compact(slices.Sorted(slices.Values(source.Typed)))
 	return source.Encode()
