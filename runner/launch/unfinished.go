@@ -79,10 +79,12 @@ func (b *booking) keepRecords(ctx context.Context, config rootstore.ConfigSecret
 	if err := writeApplied(ctx, b.roots, apply, next); err != nil {
 		return err
 	}
+	left := "" // removes what an earlier apply has left
 	if next != nil && next.Digest != "" {
-		if err := b.annotateState(ctx, map[string]string{provenance.AnnotationAppliedState: b.set.Version()}); err != nil {
-			return err
-		}
+		left = apply.leftState()
+	}
+	if err := b.annotateState(ctx, map[string]string{provenance.AnnotationAppliedState: left}); err != nil {
+		return err
 	}
 	isFirst := apply.StateVersion == "" && len(b.seen.Runs) == 1
 	switch {

@@ -37,6 +37,9 @@ type Result struct {
 	Providers map[string]string `json:"providers,omitempty"`
 	// Modules has digests of the modules that an apply of captf launch has downloaded. Other programs should not read it.
 	Modules string `json:"modules,omitempty"`
+	// StateVersion is a hash of the state's Secrets as the operation has left them. It is meant for captf launch, and may
+	// be missing. Other programs should not read it.
+	StateVersion string `json:"stateVersion,omitempty"`
 	// Targeted is true if the operation was limited to some resources. Its success says nothing
 	// about the others.
 	Targeted bool `json:"targeted,omitempty"`

@@ -22,9 +22,11 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/captf/captf-runner/internal/kube/upsert"
+	"github.com/captf/captf-runner/internal/state/chunked"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // Kubelet simulates the runs of one stack's Jobs.
@@ -50,13 +52,15 @@ type End struct {
 	Serial    int    // serial of the state that the Job writes; 0 for no state
 	Outputs   string // the outputs of the state that the Job writes, as JSON
 	Disrupted bool
-	Evicted   string // the message of the kubelet, if it has evicted the pod
-	Rejected  string // the reason of the kubelet, if it has refused to start the pod
+	// Vouches adds the version of the written state to the Message, as the runner does for captf launch.
+	Vouches  bool
+	Evicted  string // the message of the kubelet, if it has evicted the pod
+	Rejected string // the reason of the kubelet, if it has refused to start the pod
 }
 
 // The two usual ways in which a Job ends.
 var (
-	Succeeded = End{Message: `{"version":1,"op":"apply","error":null}`, Serial: 1}
+	Succeeded = End{Message: `{"version":1,"op":"apply","error":null}`, Serial: 1, Vouches: true}
 	Failed    = End{Message: `{"version":1,"op":"apply","error":{"kind":"step","reason":"provider","step":"apply","tail":"no quota"}}`, Code: 1, Condition: batchv1.JobReasonPodFailurePolicy}
 )
 
@@ -83,6 +87,13 @@ func (k Kubelet) Run(ctx context.Context, name string, e End) error {
 		if err := k.WriteState(ctx, e.Serial, e.Outputs); err != nil {
 			return err
 		}
+	}
+	if rest, isResult := strings.CutSuffix(e.Message, "}"); isResult && e.Vouches && e.Serial > 0 {
+		first, err := k.Client.CoreV1().Secrets(k.Object.Namespace).Get(ctx, naming.StateSecret(naming.Suffix(k.Object), 0), metav1.GetOptions{})
+		if err != nil {
+			return err
+		}
+		e.Message = fmt.Sprintf(`%s,"stateVersion":%q}`, rest, chunked.Version([]state.Chunk{{Name: first.Name, Data: first.Data[state.DataKey]}}))
 	}
 	if err := k.EndPod(ctx, pod, e); err != nil {
 		return err

@@ -2,14 +2,12 @@ package chunks
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
-	"fmt"
 	"math"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/captf/captf-runner/internal/state/chunked"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -53,15 +51,11 @@ func (s *Set) Read(applied bool) (*state.Summary, error) {
 // Version returns a hex SHA-256 of the Secrets' names and data, or an empty string if there are
 // none. It changes with the state, even with an encrypted one, and needs no key.
 func (s *Set) Version() string {
-	all := s.all()
-	if len(all) == 0 {
-		return ""
+	var all []state.Chunk
+	for _, secret := range s.all() {
+		all = append(all, state.Chunk{Name: secret.Name, Data: secret.Data[state.DataKey]})
 	}
-	sum := sha256.New()
-	for _, secret := range all {
-		fmt.Fprintf(sum, "%s %s\n", secret.Name, dataHash(secret))
-	}
-	return hex.EncodeToString(sum.Sum(nil))
+	return chunked.Version(all)
 }
 
 // Unfilled reports whether the only Secret is a base without data. The very first init leaves such

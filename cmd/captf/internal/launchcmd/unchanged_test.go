@@ -115,6 +115,15 @@ func TestStateOfAnUnchangedStack(t *testing.T) {
 			term.Fatal(err)
 		}
 	}
+	writesBeforeBooking := func(term *terminal, line string) {
+		term.must(0, strings.Fields(line+" tc/prod --detach")...)
+		end := jobtest.Succeeded
+		end.Serial = 2
+		job := term.end(end)
+		writes(term)
+		term.must(0, "attach", job)
+	}
+	olderRunner := jobtest.End{Message: jobtest.Succeeded.Message}
 	for name, tt := range map[string]struct {
 		then func(term *terminal, flags string)
 		says string
@@ -138,6 +147,13 @@ func TestStateOfAnUnchangedStack(t *testing.T) {
 			writes(term)
 			term.runs("drift", "", jobtest.Succeeded, 2)
 		}, "written after"},
+		"a write before an apply is booked":      {func(term *terminal, flags string) { writesBeforeBooking(term, "apply "+flags) }, "written after"},
+		"a write before a drift check is booked": {func(term *terminal, _ string) { writesBeforeBooking(term, "drift") }, "written after"},
+
+		"an older runner's apply":       {func(term *terminal, flags string) { term.runs("apply", flags, olderRunner, 2) }, "is not known to be"},
+		"an older runner's drift check": {func(term *terminal, _ string) { term.runs("drift", "", olderRunner, 2) }, "written after"},
+		"the same without a write":      {func(term *terminal, _ string) { term.runs("drift", "", olderRunner, 1) }, ""},
+
 		"a repeat with other settings": {func(term *terminal, _ string) { term.runs("apply", "--recorded --image two", jobtest.Succeeded, 2) }, "no recorded apply"},
 		"a journal":                    {func(term *terminal, _ string) { term.putsSecret(naming.JournalSecret(naming.Suffix(term.object))) }, "waits for a recovery"},
 	} {

@@ -14,7 +14,7 @@ import (
 
 // unmasked lists the texts of a result that readers decide by or look up, so that masking must leave them alone.
 const unmasked = `
-	Op Image.Ref Runtime.Version Steps.Name Steps.Signal Commit RootDigest Ephemeral Providers Modules
+	Op Image.Ref Runtime.Version Steps.Name Steps.Signal Commit RootDigest Ephemeral Providers Modules StateVersion
 	Error.Kind Error.Reason Error.Step
 	Plan.Hash Plan.P2 Plan.RestOf Plan.Review Plan.JSON Plan.Resources.Action Drift.Review Drift.Resources.Action
 	Lock.ID Lock.Created Lock.ForceUnlock.ID Lock.ForceUnlock.Outcome
@@ -23,7 +23,7 @@ const unmasked = `
 
 // dispensable lists the fields that the smallest form of a result may lack without misleading its reader.
 const dispensable = `
-	Image.Ref Image.ProvidersMirror Runtime.Command Runtime.Version Steps RootDigest Providers Modules
+	Image.Ref Image.ProvidersMirror Runtime.Command Runtime.Version Steps RootDigest Providers Modules StateVersion
 	Error.Tail Error.Resources Error.Cause Changes
 	Plan.P2 Plan.RestOf Plan.Review Plan.JSON Plan.Resources Drift.Review Drift.Resources
 	FailedChecks Lock Obstacles Unsaved.Resources Recovery.Resources Checkpoint Receipts Env`

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
@@ -116,10 +117,22 @@ func (a *Apply) Disturbance(ctx context.Context) (string, error) {
 	if why := judgeRuns(past.Runs, a.origin, isElsewhere); why != "" {
 		return why, nil
 	}
-	if first.Annotations[provenance.AnnotationAppliedState] != set.Version() {
+	if first.Annotations[provenance.AnnotationAppliedState] == "" {
+		return "has a state that is not known to be that of its last apply", nil
+	}
+	if IsOverwritten(set) {
 		return "has a state that was written after its last apply", nil
 	}
 	return "", nil
+}
+
+// IsOverwritten reports whether a state is known to differ from what its last apply, and the drift checks and refreshes
+// since, have left.
+func IsOverwritten(set *chunks.Set) bool {
+	return slices.ContainsFunc(set.Found, func(secret corev1.Secret) bool {
+		applied := secret.Annotations[provenance.AnnotationAppliedState]
+		return applied != "" && applied != set.Version()
+	})
 }
 
 // judgeRuns is the part of [Apply.Disturbance] that goes by the history, oldest first. origin identifies the recorded
