@@ -29,7 +29,7 @@ func (m missingValue) Error() string { return fmt.Sprintf("%v; apply %s first", 
 
 // outputFor reads the output that a --var-from names, as captf output does. It is a launchcmd.Env.Output.
 func (a *app) outputFor(ctx context.Context, r stackfile.Reading) (state.Output, error) {
-	there := a.at(r.Stack)
+	there := a.at(a.placeOf(r))
 	// Nearly every stack has the default kind. With the kind in its name, it is found without a list of its namespace.
 	outputs, err := there.finalOutputs(ctx, inventory.Name(naming.Object{Kind: naming.Cluster, Name: r.Stack}), r.Output)
 	if errors.Is(err, state.NotFound) {
@@ -59,24 +59,31 @@ func (a *app) outputFor(ctx context.Context, r stackfile.Reading) (state.Output,
 	return state.Output{Value: text, Sensitive: holder.Sensitive}, err
 }
 
-// at returns an app for the context and the namespace of another stack: those that the stack file gives it, or else the
-// typed ones. What the file gives the command's own stack does not count.
-func (a *app) at(stack string) *app {
-	choose := func(key string) string {
-		typed := ""
+// placeOf returns where an apply has recorded the stack of a reading, or else where the stack file has it.
+func (a *app) placeOf(r stackfile.Reading) stackfile.Place {
+	switch {
+	case r.Recorded != nil:
+		return *r.Recorded
+	case a.file != nil:
+		return a.file.PlaceOf(r.Stack)
+	}
+	return stackfile.Place{}
+}
+
+// at returns an app for the context and the namespace of another stack: those of its place, or else the typed ones. What
+// the file gives the command's own stack does not count.
+func (a *app) at(place stackfile.Place) *app {
+	typed := func(key string) string {
 		if flag := a.flags.flags.Lookup(key); cmdline.Supplied(flag) == 0 {
-			typed = flag.Value.String()
+			return flag.Value.String()
 		}
-		if a.file == nil {
-			return typed
-		}
-		return cmp.Or(cmp.Or(a.file.Stack(stack), &a.file.Unlisted).Value(key), typed)
+		return ""
 	}
 	there := a.trial()
 	there.now, there.getenv, there.shared = a.now, a.getenv, a.shared
 	there.flags = new(*a.flags)
-	there.flags.overrides.CurrentContext = choose(clientcmd.FlagContext)
-	there.flags.overrides.Context.Namespace = choose(clientcmd.FlagNamespace)
+	there.flags.overrides.CurrentContext = cmp.Or(place.Context, typed(clientcmd.FlagContext))
+	there.flags.overrides.Context.Namespace = cmp.Or(place.Namespace, typed(clientcmd.FlagNamespace))
 	return there
 }
 

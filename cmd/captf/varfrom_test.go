@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 )
 
@@ -86,4 +87,35 @@ func TestReaderWaitsForARunningApply(t *testing.T) {
 	w.start("launch plan app --dry-run").ends(0)
 	plan.interrupts <- os.Interrupt
 	plan.ends(3)
+}
+
+func TestOnlyAnApplyChangesWhereAnEphemeralOutputIsRead(t *testing.T) {
+	w := newWorkshop(t, "app:")
+	filetest.Put(t, filepath.Join(w.dir, "root/token.tf"), `variable "token" { ephemeral = true }`)
+	other := kubetest.Shared(t).Namespace(t)
+	w.check(w.kubelet(other, "net").WriteState(t.Context(), 1, withID("first")))
+	for _, stack := range []string{"net", "dns"} {
+		w.check(w.kubelet(w.namespace, stack).WriteState(t.Context(), 1, withID("unreviewed")))
+	}
+	gets := func(line, message, want string) {
+		t.Helper()
+		c := w.start(line)
+		if files := c.end("app", jobtest.End{Message: message, Serial: 1, Vouches: true}); !strings.Contains(files, `{"token":"`+want+`"}`) {
+			t.Errorf("%s: the Job has got %q, want the token %s", line, files, want)
+		}
+		c.ends(0)
+	}
+	const applied, checked = `{"version":1,"op":"apply","ephemeral":["token"],"error":null}`, `{"version":1,"op":"drift","drift":{},"error":null}`
+	net := "net: {namespace: " + other + "}\n"
+	w.list(net + "app: {var-from: token=net.id}")
+	gets("launch apply app --auto-approve", applied, "first")
+	w.check(w.kubelet(other, "net").WriteState(t.Context(), 2, withID("renewed")))
+	w.start("launch plan app --changed").ends(0, "unchanged")
+
+	for _, stacks := range []string{"net:\napp: {var-from: token=net.id}", net + "dns:\napp: {var-from: token=dns.id}"} {
+		w.list(stacks)
+		gets("launch drift app", checked, "renewed")
+	}
+	gets("launch apply app --changed --auto-approve", applied, "unreviewed")
+	gets("launch drift app", checked, "unreviewed")
 }

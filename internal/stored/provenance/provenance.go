@@ -29,6 +29,18 @@ type Source struct {
 	// Typed has the variables of an uploaded root module whose values came from the shell or a typed --var.
 	Typed []string `json:"typed,omitempty"`
 	Trunk Trunk    `json:"trunk,omitzero"`
+	// Readings has the outputs of other stacks that have given a listed stack's variables their values.
+	Readings []Reading `json:"readings,omitempty"`
+}
+
+// Reading says which output of another stack a variable has got. Context and Namespace are those that the stack file gave
+// that stack, and may be empty.
+type Reading struct {
+	Variable  string `json:"variable"`
+	Stack     string `json:"stack"`
+	Output    string `json:"output"`
+	Context   string `json:"context,omitempty"`
+	Namespace string `json:"namespace,omitempty"`
 }
 
 // File is a file with variables.

@@ -89,8 +89,9 @@ func TestShallowClonesHandOnTheirAncestors(t *testing.T) {
 // This text is what users have stored. It has to open in every later version.
 func TestStoredSource(t *testing.T) {
 	const text = `{"folder":"infra","commit":"c2","changed":true,"ancestors":["c1"],"place":"p","files":[{"name":"a.tfvars","sets":["n"]}],` +
-		`"typed":["env"],"trunk":{"commit":"m2","ancestors":["m1"]}}`
-	want := Source{"infra", "c2", true, []string{"c1"}, "p", []File{{"a.tfvars", []string{"n"}}}, []string{"env"}, Trunk{"m2", []string{"m1"}}}
+		`"typed":["env"],"trunk":{"commit":"m2","ancestors":["m1"]},"readings":[{"variable":"v","stack":"s","output":"o","context":"c","namespace":"n"}]}`
+	want := Source{"infra", "c2", true, []string{"c1"}, "p", []File{{"a.tfvars", []string{"n"}}}, []string{"env"}, Trunk{"m2", []string{"m1"}},
+		[]Reading{{"v", "s", "o", "c", "n"}}}
 	if got := Decode(text); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}

@@ -1,6 +1,7 @@
 package stackfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,7 +14,20 @@ import (
 const VarFrom = "var-from"
 
 // Reading is one value of [VarFrom].
-type Reading struct{ Variable, Stack, Output string }
+type Reading struct {
+	Variable, Stack, Output string
+	// Recorded is where an earlier apply has found the stack. It is nil if the file decides that.
+	Recorded *Place
+}
+
+// Place is the context and the namespace of a stack. Each is empty if it is left to the flags and the kubeconfig.
+type Place struct{ Context, Namespace string }
+
+// PlaceOf returns the place that the file gives a stack, which it need not list.
+func (f *File) PlaceOf(name string) Place {
+	s := cmp.Or(f.Stack(name), &f.Unlisted)
+	return Place{Context: s.Value("context"), Namespace: s.Value("namespace")}
+}
 
 // ParseReading parses NAME=STACK.OUTPUT. The name of a stack may have dots, and that of an output has none.
 func ParseReading(text string) (Reading, error) {
@@ -22,7 +36,7 @@ func ParseReading(text string) (Reading, error) {
 	if !hclsyntax.ValidIdentifier(variable) || !isStackName(stack) || !hclsyntax.ValidIdentifier(output) {
 		return Reading{}, errors.New("want NAME=STACK.OUTPUT, such as vpc_id=network.vpc_id")
 	}
-	return Reading{variable, stack, output}, nil
+	return Reading{Variable: variable, Stack: stack, Output: output}, nil
 }
 
 func (r Reading) String() string { return r.Variable + "=" + r.Stack + "." + r.Output }

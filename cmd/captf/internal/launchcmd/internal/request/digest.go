@@ -43,6 +43,11 @@ func (in inputs) digestOfSettings() string {
 		t.Resources, t.Spot, t.ProviderCache, t.Patch,
 		t.BackendConfig, t.Workspace, t.Policy,
 	})
+	for _, r := range in.readings {
+		if in.folder.isEphemeral(r.Variable) { // only an apply can change where later runs read its value
+			text = fmt.Appendf(text, "%q", r)
+		}
+	}
 	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
 

@@ -50,6 +50,7 @@ func (o *Object) judgeSource(in *inputs, last *launch.Record, now *state.Summary
 func (in inputs) provenanceOf(facts provenance.Facts, last *launch.Record, typed []string, isTargeted bool) string {
 	source := facts.Now.Source
 	source.Files = in.variableSources // the folder's own are in the record anyway
+	source.Readings = in.readings
 	switch {
 	case facts.Repeats && (last.Provenance == "" || last.Folder == ""):
 		return last.Provenance

@@ -42,8 +42,7 @@ func (e Env) inputs(o *Options) (in inputs, err error) {
 			return in, unread("-f "+o.dir, err)
 		}
 	}
-	in.variables, in.variableSources, err = o.variableFiles(module, e)
-	if err != nil {
+	if err := o.readVariables(&in, module, e); err != nil {
 		return in, err
 	}
 	if o.dir != "" {

@@ -38,6 +38,7 @@ type inputs struct {
 	variables map[string][]byte
 	// variableSources describes the files of --var-file, from which some of them come.
 	variableSources []provenance.File
+	readings        []provenance.Reading // the --var-from of a listed stack that have given a value
 	shell           shellVariables
 	cliConfig       []byte
 	recordedDigest  string // see [inputs.digest]

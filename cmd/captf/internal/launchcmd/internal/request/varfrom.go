@@ -10,6 +10,7 @@ import (
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/files/root"
 	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/stored/provenance"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -24,7 +25,7 @@ func (o *Options) addVarFrom(arg string) error {
 }
 
 // checkReading refuses a --var-from that can have no effect, or that names a wrong stack. module is as for
-// [Options.variableFiles].
+// [Options.readVariables].
 func (e Env) checkReading(o *Options, module *root.Module, r stackfile.Reading) error {
 	_, _, err := o.assign(r.Variable+"=null", module) // only to learn whether the root module declares the variable
 	if err == nil && e.Listed != nil {
@@ -65,18 +66,28 @@ func (o *Options) declaresSecret(module *root.Module, name string) bool {
 	return hides(module.Variables[name]) && (!isDeclared || hides(other))
 }
 
-// withEphemeralOutputs returns the inputs of a run that repeats the last apply, with the ephemeral variables that the
-// stack file takes from other stacks. The record has the values of all other variables.
+// recordOf returns what an apply of a listed stack records of a --var-from.
+func (e Env) recordOf(r stackfile.Reading) provenance.Reading {
+	place := e.Listed.File().PlaceOf(r.Stack)
+	return provenance.Reading{Variable: r.Variable, Stack: r.Stack, Output: r.Output, Context: place.Context, Namespace: place.Namespace}
+}
+
+// withEphemeralOutputs returns the inputs of a run that repeats the last apply, with the ephemeral variables that this
+// apply has taken from other stacks. The record has the values of all other variables.
+//
+// Such a value is often a credential, and a pipeline starts a recovery before any review. So the record says where it is
+// read, and the stack file of the checkout does not.
 func (e Env) withEphemeralOutputs(in inputs, last *launch.Record, d launch.Desired) (inputs, error) {
 	if e.Listed == nil || last == nil || !repeats(d) || d.Op == naming.Restore {
 		return in, nil
 	}
 	in.variables, in.VarFiles = maps.Clone(in.variables), slices.Clone(in.VarFiles)
-	for _, r := range slices.Backward(e.Listed.Readings()) { // the last one wins
+	for _, r := range provenance.Decode(last.Provenance).Readings {
 		if !slices.Contains(in.lacking(last.Ephemeral), r.Variable) {
 			continue
 		}
-		file, err := e.readOutput(r, func() bool { return true })
+		place := &stackfile.Place{Context: r.Context, Namespace: r.Namespace}
+		file, err := e.readOutput(stackfile.Reading{Variable: r.Variable, Stack: r.Stack, Output: r.Output, Recorded: place}, func() bool { return true })
 		if err != nil {
 			return in, fmt.Errorf("%w; the variable is ephemeral, so no record has its value, but --var can give it", err)
 		}

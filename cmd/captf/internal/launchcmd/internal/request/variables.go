@@ -21,16 +21,15 @@ type variable struct {
 	from   *stackfile.Reading // nil unless it is a --var-from
 }
 
-// variableFiles converts those flags to one file for each variable, keyed by file name. The files go into a
-// Secret, so that no value appears in the Job's spec. module is the root module of -f, or nil. The second result
-// describes each --var-file.
-func (o *Options) variableFiles(module *root.Module, e Env) (_ map[string][]byte, sources []provenance.File, _ error) {
+// readVariables converts those flags to one file for each variable, and gives the inputs these and their sources. The
+// files go into a Secret, so that no value appears in the Job's spec. module is the root module of -f, or nil.
+func (o *Options) readVariables(in *inputs, module *root.Module, e Env) error {
 	last := map[string]root.VarFile{}
 	readings := map[string]*stackfile.Reading{} // only an output that wins is read, so that --var can stand in for it
 	for _, v := range o.variables {
 		if v.from != nil {
 			if err := e.checkReading(o, module, *v.from); err != nil {
-				return nil, nil, err
+				return err
 			}
 			readings[v.from.Variable] = v.from
 			delete(last, v.from.Variable)
@@ -39,7 +38,7 @@ func (o *Options) variableFiles(module *root.Module, e Env) (_ map[string][]byte
 		if v.isFile {
 			files, err := splitFile(v.arg)
 			if err != nil {
-				return nil, nil, unread("--var-file", err)
+				return unread("--var-file", err)
 			}
 			if module != nil && len(module.Broken) == 0 { // Terraform's own warning names only a file of the runner
 				for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -49,12 +48,12 @@ func (o *Options) variableFiles(module *root.Module, e Env) (_ map[string][]byte
 				}
 			}
 			maps.Copy(last, files)
-			sources = append(sources, provenance.File{Name: lastingName(v.arg, o.dir), Sets: slices.Sorted(maps.Keys(files))})
+			in.variableSources = append(in.variableSources, provenance.File{Name: lastingName(v.arg, o.dir), Sets: slices.Sorted(maps.Keys(files))})
 			continue
 		}
 		name, file, err := o.assign(v.arg, module)
 		if err != nil {
-			return nil, nil, unread("--var", err)
+			return unread("--var", err)
 		}
 		last[name] = file
 	}
@@ -64,19 +63,22 @@ func (o *Options) variableFiles(module *root.Module, e Env) (_ map[string][]byte
 		}
 		file, err := e.readOutput(*readings[name], func() bool { return o.declaresSecret(module, name) })
 		if err != nil {
-			return nil, nil, err
+			return err
 		}
 		last[name] = file
+		if e.Listed != nil {
+			in.readings = append(in.readings, e.recordOf(*readings[name]))
+		}
 	}
-	files := map[string][]byte{}
+	in.variables = map[string][]byte{}
 	for name, file := range last {
 		ext := runflag.AssignmentExt
 		if file.Name != ext {
 			ext = file.Ext()
 		}
-		files[runflag.VarFileName(name, ext)] = file.Content
+		in.variables[runflag.VarFileName(name, ext)] = file.Content
 	}
-	return files, sources, nil
+	return nil
 }
 
 func splitFile(path string) (map[string]root.VarFile, error) {
