@@ -168,6 +168,18 @@ func TestRepeatedCommandFinishesTheRest(t *testing.T) {
 	}
 }
 
+func TestApprovalIsNotCarriedOutAfterAForeignWrite(t *testing.T) {
+	w := newWorkshop(t, "net:")
+	line := "launch apply -o json --approve net=" + hashOf("net")
+	for range 2 {
+		c := w.start(line)
+		c.end("net", setsID("a"))
+		c.ends(0).wantOutcomes(t, "net:applied")
+		w.start(line).ends(0).wantOutcomes(t, "net:already-applied")
+		w.check(w.kubelet(w.namespace, "net").WriteState(t.Context(), 2, withID("edited")))
+	}
+}
+
 func TestWrongChoiceStartsNothing(t *testing.T) {
 	w := newWorkshop(t, networkAndApps)
 	net, dns := " --approve net="+hashOf("net"), " --approve dns="+hashOf("dns")

@@ -166,5 +166,5 @@ func withID(id string) string { return `{"id":{"type":"string","value":"` + id +
 
 // setsID is the end of an apply that has changed the output id.
 func setsID(id string) jobtest.End {
-	return jobtest.End{Message: `{"version":1,"op":"apply","changes":{"add":1,"outputChanges":1},"error":null}`, Serial: 1, Outputs: withID(id)}
+	return jobtest.End{Message: `{"version":1,"op":"apply","changes":{"add":1,"outputChanges":1},"error":null}`, Serial: 1, Outputs: withID(id), Vouches: true}
 }

@@ -7,10 +7,12 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
 	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/follow"
+	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/lastapply"
 	"github.com/captf/captf-runner/cmd/captf/internal/launchcmd/internal/request"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
 // Survey finds out which stacks have changed. One serves all stacks of a command.
@@ -65,7 +67,7 @@ func (a *Among) parser(options *request.Options) parser {
 	}
 }
 
-// earlierApplies returns [carryingOut] for the runs of a stack.
+// earlierApplies returns [carryingOut] for the runs of a stack, unless its state was written since.
 func (a *Among) earlierApplies(ctx context.Context, e request.Env, name string) ([]history.Run, error) {
 	if a.Approval == "" {
 		return nil, nil
@@ -87,7 +89,15 @@ func (a *Among) earlierApplies(ctx context.Context, e request.Env, name string) 
 	}
 	// Without its history a used hash is still refused, by the runner.
 	past, _ := store.Store{Secrets: client.CoreV1().Secrets(namespace)}.Read(ctx, stack.Suffix)
-	return carryingOut(past.WithJobs(stack.Jobs).Runs, a.Approval), nil
+	applies := carryingOut(past.WithJobs(stack.Jobs).Runs, a.Approval)
+	if len(applies) == 0 || !applies[0].Succeeded() || applies[0].Unrecorded() {
+		return applies, nil
+	}
+	set, err := chunks.API{Secrets: client.CoreV1().Secrets(namespace)}.GatherByName(ctx, stack.Object)
+	if err != nil || lastapply.IsOverwritten(set) { // the history does not show what another program has written
+		return nil, err
+	}
+	return applies, nil
 }
 
 // carryingOut returns the applies with this hash, newest first, if the newest is running or has succeeded, and if nothing
