@@ -53,13 +53,5 @@ func (in inputs) digestOfSettings() string {
 
 // isEphemeral reports whether a variable is ephemeral, whichever runtime reads the folder.
 func (u *upload) isEphemeral(name string) bool {
-	if !u.module.Variables[name].Ephemeral {
-		return false
-	}
-	terraform, err := root.ScanTerraform(u.options.dir)
-	if err != nil {
-		return false
-	}
-	other, isDeclared := terraform.Variables[name]
-	return other.Ephemeral || !isDeclared
+	return u.options.declares(u.module, name, func(v root.Variable) bool { return v.Ephemeral })
 }

@@ -51,19 +51,9 @@ func (e Env) readOutput(r stackfile.Reading, isSecret func() bool) (root.VarFile
 	return root.VarFile{Name: r.Variable + ".tfvars.json", Content: content}, err
 }
 
-// declaresSecret reports whether the folder of -f declares a variable sensitive or ephemeral. Only the image decides
-// which runtime reads the folder, so neither may see another declaration. module is what OpenTofu sees, or nil.
+// declaresSecret reports whether the folder of -f declares a variable sensitive or ephemeral.
 func (o *Options) declaresSecret(module *root.Module, name string) bool {
-	if module == nil {
-		return false
-	}
-	terraform, err := root.ScanTerraform(o.dir)
-	if err != nil {
-		return false
-	}
-	hides := func(v root.Variable) bool { return v.Ephemeral || v.Sensitive && !v.NotSensitive }
-	other, isDeclared := terraform.Variables[name]
-	return hides(module.Variables[name]) && (!isDeclared || hides(other))
+	return o.declares(module, name, func(v root.Variable) bool { return v.Ephemeral || v.Sensitive && !v.NotSensitive })
 }
 
 // recordOf returns what an apply of a listed stack records of a --var-from.

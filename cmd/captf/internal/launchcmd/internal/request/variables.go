@@ -81,6 +81,20 @@ func (o *Options) readVariables(in *inputs, module *root.Module, e Env) error {
 	return nil
 }
 
+// declares reports whether the folder of -f declares a variable in a certain way. Only the image decides which runtime
+// reads the folder, so neither may see another declaration. module is what OpenTofu sees, or nil.
+func (o *Options) declares(module *root.Module, name string, is func(root.Variable) bool) bool {
+	if module == nil || !is(module.Variables[name]) {
+		return false
+	}
+	terraform, err := root.ScanTerraform(o.dir)
+	if err != nil {
+		return false
+	}
+	other, isDeclared := terraform.Variables[name]
+	return !isDeclared || is(other)
+}
+
 func splitFile(path string) (map[string]root.VarFile, error) {
 	content, err := readFile(path)
 	if err == nil {
