@@ -143,10 +143,17 @@ func TestRenamedKeyNeedsAnApproval(t *testing.T) {
 	p.wantSaid("captf launch plan live", 0, "warning: the stack prod")
 	p.wantSaid("captf plan show live -o markdown", 0, "warning: the stack prod")
 
+	stranger, listOwn := s.withStacks(servers + "# of another repository\n")
+	listOwn("dns")
+	if said := stranger.wantSaid("captf launch apply dns --auto-approve", 4, "perhaps of another repository"); strings.Contains(said, "state p") {
+		t.Errorf("a stranger is told to take the state:\n%s", said)
+	}
+
 	advice := s.commandsIn(refusal, 2)
 	p.wantSaid(advice[0], 0)
-	p.consent(advice[1])
+	p.wantSaid("mkdir live; captf state diff prod live && rmdir live", 0)
 	p.wantSaid("captf launch apply live --auto-approve", 0, "no changes")
+	p.consent(advice[1])
 	if said := p.wantSaid("captf status", 0); strings.Contains(said, "unlisted") {
 		t.Errorf("a forgotten stack is listed:\n%s", said)
 	}

@@ -55,6 +55,9 @@ const MaxAncestors, abbreviated = 400, 10
 
 func short(commit string) string { return commit[:min(len(commit), abbreviated)] }
 
+// Contains reports whether a commit is known to be in the history of the source.
+func (s Source) Contains(commit string) bool { return commit == s.Commit || s.descendsFrom(commit) }
+
 func (s Source) descendsFrom(commit string) bool {
 	return commit != "" && slices.Contains(s.Ancestors, short(commit))
 }

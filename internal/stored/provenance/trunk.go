@@ -20,7 +20,7 @@ func (t Trunk) descendsFrom(commit string) bool { return slices.Contains(t.Ances
 
 // lacked returns the reason to doubt a [Stale] checkout.
 func (t Trunk) lacked() string {
-	return fmt.Sprintf("the checkout lacks commit %.8s of the trunk, which is applied already, so merge or rebase first", t.Commit)
+	return fmt.Sprintf("the checkout lacks commit %.8s of the trunk, which is applied already, so first fetch it, and merge or rebase", t.Commit)
 }
 
 // History is what a clone knows of its checked-out commit, and of the [Trunk] of the last apply.

@@ -50,7 +50,7 @@ type Object struct {
 	// Each of these is nil unless the stack file lists the stack, and the operation needs it.
 	unrecorded  func() (inputs, error)                               // returns the inputs for a stack without a record
 	limitRecord func(*launch.Record, inputs) (*launch.Record, error) // returns what a plan or an apply may take from a record
-	checkNew    func(inputs) (warning string, _ error)               // checks a plan or an apply of a stack without a record
+	checkNew    func(inputs) (warning string, _ error)               // checks a plan or an apply of a stack without a record or resources
 
 	// Complete sets the following fields.
 	before    *state.Summary
@@ -99,7 +99,7 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 	if err == nil && o.desired.Op == naming.Apply {
 		err = cmp.Or(in.takeSelected(applied, o.desired), in.checkPolicyLasts(o.note))
 	}
-	if err == nil && applied == nil && o.checkNew != nil {
+	if err == nil && applied == nil && o.checkNew != nil && (now == nil || now.Resources == 0) {
 		o.origin.warning, err = o.checkNew(in)
 	}
 	err = cmp.Or(err, checkDestination(o.desired, in))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/inventory"
 	"github.com/captf/captf-runner/cmd/captf/internal/relaunch"
@@ -14,6 +15,7 @@ import (
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/files/gittop"
 	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/provenance"
 	"github.com/captf/captf-runner/internal/stored/rootstore"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -23,11 +25,11 @@ import (
 // A commit that renames a stack's key in the stack file begins a new stack, whose first apply would create all resources of
 // the old one again.
 
-// checkUnlisted is for a plan or an apply of a listed stack that has no record. If the stack may be a renamed one, it
+// checkUnlisted is for a plan or an apply of a listed stack that has no record and no resources. If the stack may be a renamed one, it
 // refuses an apply without an approval, and otherwise returns a warning for the reviewer.
 func (r *Request) checkUnlisted(ctx context.Context, e Env, in inputs) (warning string, _ error) {
 	id := r.Object.id
-	old, err := findUnlisted(ctx, inventory.Namespace{Client: r.Client, Name: id.Namespace}, e.Listed, r.Object.command.StackFile, in)
+	old, isRelated, err := findUnlisted(ctx, inventory.Namespace{Client: r.Client, Name: id.Namespace}, e.Listed, r.Object.command.StackFile, in)
 	if old == "" {
 		return "", err
 	}
@@ -40,6 +42,11 @@ func (r *Request) checkUnlisted(ctx context.Context, e Env, in inputs) (warning 
 	if in.backend == nil {
 		remedy = "to rename it, run `" + state("pull", old) + " | " + state("push", id.Name) + " -`, and then `" + state("forget", old) + "`"
 	}
+	if !isRelated { // those commands could take the state of another team
+		warning = fmt.Sprintf("the stack %s was applied from a folder with the same path, perhaps of another repository, and %s does not list it: "+
+			"if %s is its new name, an apply would create its resources again", old, e.Listed.File().Path, id.Name)
+		remedy = "in that case fetch the commit that it has applied, and repeat this command"
+	}
 	if isUnreviewedApply(r.Object.desired) {
 		return "", cmdline.Exit{Code: result.ExitPerson, Err: fmt.Errorf("%s; %s; otherwise %w: %s", warning, remedy, ErrUnreviewed, r.howToApprove(naming.Apply))}
 	}
@@ -49,11 +56,11 @@ func (r *Request) checkUnlisted(ctx context.Context, e Env, in inputs) (warning 
 
 // findUnlisted returns the name of a live stack with the root module of these inputs, which has come from a stack file,
 // and which the file no longer lists. It returns "" if there is none, or if the listed stack has applied before.
-// file is the [relaunch.Command.StackFile] of this launch.
-func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *stackfile.Stack, file string, in inputs) (name string, _ error) {
+// isRelated is false if nothing shows that the stack has come from this repository. file is the [relaunch.Command.StackFile] of this launch.
+func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *stackfile.Stack, file string, in inputs) (name string, isRelated bool, _ error) {
 	stacks, err := namespace.Stacks(ctx)
 	if err != nil {
-		return "", err
+		return "", false, err
 	}
 	for _, s := range stacks {
 		apply := lastApplyOf(s)
@@ -61,8 +68,8 @@ func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *st
 		case apply == nil:
 			continue
 		case s.Object.Name == listed.Name:
-			return "", nil
-		case name != "" || listed.File().Lists(s.Object.Name, namespace.Name):
+			return "", false, nil
+		case isRelated || listed.File().Lists(s.Object.Name, namespace.Name):
 			continue
 		}
 		command := relaunch.Decode(apply.Command, FlagsOf)
@@ -74,7 +81,7 @@ func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *st
 		}
 		kept, err := rootstore.Store{Secrets: namespace.Client.CoreV1().Secrets(namespace.Name), Object: s.Object}.Peek(ctx, rootstore.Applied)
 		if err != nil {
-			return "", err
+			return "", false, err
 		}
 		// The command has no root module after --recorded, and some applies leave no record.
 		root := launch.Record{Folder: command.Value("file"), Root: command.Value("root"), Module: command.Value("module"), Image: command.Value("image")}
@@ -82,10 +89,20 @@ func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *st
 			_ = json.Unmarshal([]byte(kept.Record), &root) // a damaged record leaves what the command says
 		}
 		if in.hasRootOf(root) {
-			name = s.Object.Name
+			name, isRelated = s.Object.Name, in.mayShareHistory(provenance.Decode(root.Provenance))
 		}
 	}
-	return name, nil
+	return name, isRelated, nil
+}
+
+// mayShareHistory is false if the inputs and a source both have a commit, and no commit is known to be common to both.
+func (in inputs) mayShareHistory(other provenance.Source) bool {
+	if in.folder == nil || in.folder.checkout.commit == "" || other.Commit == "" {
+		return true
+	}
+	dir, commit := in.folder.dir, in.folder.checkout.commit
+	ancestors, _ := ancestorsIn(dir, commit)
+	return slices.ContainsFunc(append(ancestors, commit), other.Contains) || kinshipIn(dir, commit, other.Commit) != provenance.Unknown
 }
 
 // isInCheckout reports whether a path of a recorded command names a file of this machine.
