@@ -44,7 +44,7 @@ func (c Config) Print(out io.Writer, state, asked, staleLock string) error {
 		if r.Op == naming.Drift {
 			r = r.asRefresh()
 		}
-		fmt.Fprintln(w, "a plan may come before the last step, because of:", strings.Join(subjects, "; "))
+		fmt.Fprintln(w, "a plan may come before the last step, to check for:", strings.Join(subjects, "; "))
 		fmt.Fprintln(w, "that plan is:", spell(r.planCommand(saved, dir.Plan())))
 		fmt.Fprintln(w, "the last step may then be:", spell(r.changeCommand(saved, dir.Plan())))
 	}

@@ -16,7 +16,7 @@ import (
 // backend only with an approval. That state may belong to a stack of another namespace or cluster, which no run can see.
 func firstApplyGuard() guard {
 	return guard{
-		subject: "a state that may be another stack's",
+		subject: "the resources of another stack",
 		ops:     []naming.Op{naming.Apply, naming.Destroy},
 		finds:   func(_ context.Context, o *Operation) need { return needsAnyPlan.when(mayOnlyAdd(o)) },
 		judge:   judgeFirstApply,

@@ -17,7 +17,7 @@ import (
 // not excuse that, because a plan does not show what a provisioner gets.
 func gitGuard() guard {
 	return guard{
-		subject: "questions to git",
+		subject: "a question to git that has no answer",
 		ops:     []naming.Op{naming.Apply, naming.Plan},
 		finds:   func(_ context.Context, o *Operation) need { return needsAnyPlan.when(o.Found.Git != nil) },
 		watch:   traceGit,

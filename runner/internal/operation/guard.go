@@ -35,7 +35,7 @@ func guards() []guard {
 // A guard answers two questions: does the run need a plan before it changes anything, and what is the verdict on that
 // plan? It makes no plan itself. Each of its functions may be nil.
 type guard struct {
-	// subject completes the phrase "a plan comes first, because of".
+	// subject says what its plan is for. If the guard has finds, a dry run prints it after "to check for".
 	subject string
 	// ops are the operations that it guards.
 	ops []naming.Op

@@ -24,7 +24,7 @@ func (r Request) isUnapprovedApply() bool {
 // helmLockGuard has an apply save its plan after an interrupted Helm upgrade, because only a plan shows whether that has
 // left its release locked.
 func helmLockGuard() guard {
-	return guard{subject: "an interrupted Helm upgrade", ops: []naming.Op{naming.Apply}, finds: findHelmLock}
+	return guard{subject: "a locked Helm release", ops: []naming.Op{naming.Apply}, finds: findHelmLock}
 }
 
 func findHelmLock(_ context.Context, o *Operation) need {

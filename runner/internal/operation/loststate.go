@@ -14,7 +14,7 @@ import (
 // everything again, and a destroy would leave everything behind.
 func lostStateGuard() guard {
 	return guard{
-		subject: "a state that its backend has lost",
+		subject: "a lost state",
 		ops:     []naming.Op{naming.Apply, naming.Destroy, naming.Plan},
 		finds:   func(_ context.Context, o *Operation) need { return needsAnyPlan.when(o.Found.IsStateLost) },
 		judge:   judgeLostState,

@@ -23,7 +23,7 @@ import (
 // rule is in package placement. An ordinary apply in one step has no plan to judge, and is watched instead (placewatch.go).
 func placeGuard() guard {
 	return guard{
-		subject: "a login that may be for another account or cluster",
+		subject: "a login for another account or cluster",
 		ops:     []naming.Op{naming.Apply, naming.Destroy, naming.Plan, naming.Refresh, naming.Drift},
 		finds:   func(ctx context.Context, o *Operation) need { return o.place.need(ctx) },
 		judge:   func(ctx context.Context, o *Operation, p *madePlan) (verdict, error) { return o.place.verdict(ctx, p) },

@@ -20,7 +20,7 @@ import (
 // inputsGuard blocks a plan that would destroy resources although the launcher doubts its inputs.
 func inputsGuard() guard {
 	return guard{
-		subject: "doubted inputs",
+		subject: "inputs that do not follow the last apply",
 		ops:     []naming.Op{naming.Apply},
 		finds:   func(_ context.Context, o *Operation) need { return needsAnyPlan.when(doubtOf(o) != provenance.Doubt{}) },
 		judge:   judgeInputs,
