@@ -47,6 +47,21 @@ resource "terraform_data" "it" { input = data.aws_iam_policy_document.it.json }
 // BenchmarkAWS compares the runner with a shell where each command of the runtime takes seconds. Like a
 // Job, each run starts without a data directory.
 func BenchmarkAWS(b *testing.B) {
+	compareOnAWS(b, func(b *testing.B, j job, _ string, typed []string) *exec.Cmd { return j.shell(b, typed...) })
+}
+
+// BenchmarkRelease is BenchmarkAWS with the last release in the shell's place.
+func BenchmarkRelease(b *testing.B) {
+	release := tools.BuildRelease(b, "22a30674", "./cmd/captf-runner")
+	compareOnAWS(b, func(b *testing.B, j job, op string, _ []string) *exec.Cmd {
+		cmd := j.runner(b, "--op", op)
+		cmd.Path = release
+		return cmd
+	})
+}
+
+// compareOnAWS compares each operation with another command. The argument typed has what a person would run after init.
+func compareOnAWS(b *testing.B, other func(b *testing.B, j job, op string, typed []string) *exec.Cmd) {
 	check := []string{"apply -json -refresh-only -auto-approve", "plan -json -refresh=false"}
 	for _, runtime := range tools.Runtimes(b) {
 		for _, tt := range []struct {
@@ -74,7 +89,7 @@ func BenchmarkAWS(b *testing.B) {
 					return cmd
 				}
 				measure(b, fresh(j.runner(b)))
-				comparePairs(b, func() *exec.Cmd { return fresh(j.shell(b, tt.typed...)) }, func() *exec.Cmd { return fresh(j.runner(b, "--op", tt.op)) })
+				comparePairs(b, func() *exec.Cmd { return fresh(other(b, j, tt.op, tt.typed)) }, func() *exec.Cmd { return fresh(j.runner(b, "--op", tt.op)) })
 			})
 		}
 	}

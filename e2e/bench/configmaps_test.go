@@ -160,18 +160,3 @@ func configMapsIn(secret *corev1.Secret) (names []string) {
 	}
 	return names
 }
-
-// BenchmarkHold compares a first apply of 300 ConfigMaps with that of the last release whose runtime never waited for the
-// journal. That release takes the shell's place in the metrics.
-func BenchmarkHold(b *testing.B) {
-	release := tools.BuildRelease(b, "9ad90a2d", "./cmd/captf-runner")
-	for _, runtime := range tools.Runtimes(b) {
-		b.Run(runtime.Name, func(b *testing.B) {
-			apply := func() *exec.Cmd {
-				j, _ := configMaps{count: 300}.newJob(b, runtime.Path)
-				return j.runner(b)
-			}
-			comparePairs(b, func() *exec.Cmd { cmd := apply(); cmd.Path = release; return cmd }, apply)
-		})
-	}
-}

@@ -15,14 +15,15 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
-// BenchmarkProvisioners compares a first apply of resources with provisioners with that of the last release whose runtime
-// never waited for the journal.
+// BenchmarkProvisioners compares a first apply of resources with provisioners with that of the bare runtime, whose
+// state is in Secrets too.
 func BenchmarkProvisioners(b *testing.B) {
-	release, today := tools.BuildRelease(b, "9ad90a2d", "./cmd/captf-runner"), tools.Build(b, "./cmd/captf-runner")
+	runner := tools.Build(b, "./cmd/captf-runner")
 	const (
 		slow    = 200 * time.Millisecond
+		bare    = `sh -ec 'cd app; $TF init; $TF apply -auto-approve'`
 		job     = `run --op=apply --root=app --stack=demo --bin=$RUNTIME --workdir=$HOME/work --result=$HOME/result`
-		wrapped = `wrap -- sh -ec 'cd app; $TF init; $TF apply -auto-approve'`
+		wrapped = "wrap -- " + bare
 	)
 	for _, row := range []struct {
 		name, arguments      string
@@ -40,26 +41,26 @@ func BenchmarkProvisioners(b *testing.B) {
 		for i := range row.resources {
 			fmt.Fprintf(&root, "resource \"terraform_data\" \"r%d\" {\n  count = %d\n  provisioner \"local-exec\" { command = %q }\n}\n", i, row.instances, row.provisioner)
 		}
-		repo := map[string]string{"app/main.tf": root.String()}
+		withBackend, repo := scriptRepo("kubernetes", root.String()), map[string]string{"app/main.tf": root.String()}
 		if row.arguments == wrapped {
-			repo = scriptRepo("kubernetes", root.String())
+			repo = withBackend
 		}
 		for _, runtime := range tools.Runtimes(b) {
 			b.Run(row.name+"/"+runtime.Name, func(b *testing.B) {
-				seconds := func(runner string) float64 {
+				seconds := func(repo map[string]string, command string) float64 {
 					s := newSite(b, runtime, repo)
 					s.isBare = true // the script names the runner
 					s.env = append(s.env, "RUNTIME="+runtime.Path)
 					s.delayWrites(row.write)
-					return s.start("exec " + runner + " " + row.arguments).seconds()
+					return s.start("exec " + command).seconds()
 				}
-				var before, now float64
+				var alone, through float64
 				for b.Loop() {
-					before += seconds(release)
-					now += seconds(today)
+					alone += seconds(withBackend, bare)
+					through += seconds(repo, runner+" "+row.arguments)
 				}
-				b.ReportMetric(before/float64(b.N), "release-s")
-				b.ReportMetric(now/before, "ratio")
+				b.ReportMetric(alone/float64(b.N), "bare-s")
+				b.ReportMetric(through/alone, "ratio")
 			})
 		}
 	}
