@@ -40,6 +40,9 @@ func (p person) finish(code int, name string) *result.Result {
 	args, env, err := jobtest.Mount(ctx, client, job, pod)
 	check(p.t, err)
 	access := "config_path=" + p.server.Kubeconfig(p.t, "launched", p.server.RunnerRules())
+	for i, arg := range args {
+		args[i] = strings.ReplaceAll(arg, " ", innerSpace)
+	}
 	line := strings.Replace(strings.Join(args, " "), "in_cluster_config=true", access, 1)
 	inPod := shell{t: p.t, dir: pod, env: slices.Concat(p.env, env)}
 	inPod.run(code, fmt.Sprintf("captf-runner %s --config %s --workdir work --result result", line, pod+naming.ConfigPath))
