@@ -166,7 +166,7 @@ func namedIn(file *stackfile.File, use stackfile.Use, parsed *pflag.FlagSet) (*s
 		return first, nil
 	}
 	second := stackOf(file, parsed.Arg(1))
-	if first != nil && second != nil && kubeTargetOf(first) != kubeTargetOf(second) {
+	if first != nil && second != nil && first.KubeTarget() != second.KubeTarget() {
 		return nil, cmdline.Usagef("%s has %s and %s in different contexts or namespaces: pull one of the states into a file first", file.Path, first.Name, second.Name)
 	}
 	return cmp.Or(first, second), nil
@@ -189,11 +189,4 @@ func stackOf(file *stackfile.File, arg string) *stackfile.Stack {
 		}
 	}
 	return nil
-}
-
-// kubeTarget is the context and the namespace of a stack. An empty field leaves the choice to the kubeconfig.
-type kubeTarget struct{ context, namespace string }
-
-func kubeTargetOf(s *stackfile.Stack) kubeTarget {
-	return kubeTarget{s.Value("context"), s.Value("namespace")}
 }

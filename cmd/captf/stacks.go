@@ -132,16 +132,16 @@ type site struct {
 // sitesOf returns the namespaces of a file's stacks, and the one that its defaults name. Two targets of the file may be
 // the same site, since the kubeconfig fills in what a target leaves out.
 func (a *app) sitesOf(file *stackfile.File) (sites []*site, failures []error) {
-	var targets []kubeTarget
-	names := map[kubeTarget][]string{}
+	var targets []stackfile.KubeTarget
+	names := map[stackfile.KubeTarget][]string{}
 	for _, s := range file.Stacks {
-		at := kubeTargetOf(&s)
+		at := s.KubeTarget()
 		if names[at] == nil {
 			targets = append(targets, at)
 		}
 		names[at] = append(names[at], s.Name)
 	}
-	if at := kubeTargetOf(&file.Unlisted); at.namespace != "" && names[at] == nil {
+	if at := file.Unlisted.KubeTarget(); at.Namespace != "" && names[at] == nil {
 		targets = append(targets, at)
 	}
 	byAddress := map[string]*site{}
@@ -161,14 +161,14 @@ func (a *app) sitesOf(file *stackfile.File) (sites []*site, failures []error) {
 	return sites, failures
 }
 
-func (a *app) connectTo(at kubeTarget) (*cluster, error) {
+func (a *app) connectTo(at stackfile.KubeTarget) (*cluster, error) {
 	flags, there := *a.flags, *a
-	flags.overrides.CurrentContext = cmp.Or(flags.overrides.CurrentContext, at.context)
-	flags.overrides.Context.Namespace = at.namespace
+	flags.overrides.CurrentContext = cmp.Or(flags.overrides.CurrentContext, at.Context)
+	flags.overrides.Context.Namespace = at.Namespace
 	there.flags = &flags
 	cl, err := there.connect()
-	if err == nil && a.flags.overrides.CurrentContext == "" && at.context != "" {
-		cl.captf += " --context=" + shell.Quote(at.context)
+	if err == nil && a.flags.overrides.CurrentContext == "" && at.Context != "" {
+		cl.captf += " --context=" + shell.Quote(at.Context)
 	}
 	return cl, err
 }

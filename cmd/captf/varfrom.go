@@ -29,7 +29,7 @@ func (m missingValue) Error() string { return fmt.Sprintf("%v; apply %s first", 
 
 // outputFor reads the output that a --var-from names, as captf output does. It is a launchcmd.Env.Output.
 func (a *app) outputFor(ctx context.Context, r stackfile.Reading) (state.Output, error) {
-	there := a.at(a.placeOf(r))
+	there := a.at(a.kubeTargetOf(r))
 	// Nearly every stack has the default kind. With the kind in its name, it is found without a list of its namespace.
 	outputs, err := there.finalOutputs(ctx, inventory.Name(naming.Object{Kind: naming.Cluster, Name: r.Stack}), r.Output)
 	if errors.Is(err, state.NotFound) {
@@ -59,20 +59,20 @@ func (a *app) outputFor(ctx context.Context, r stackfile.Reading) (state.Output,
 	return state.Output{Value: text, Sensitive: holder.Sensitive}, err
 }
 
-// placeOf returns where an apply has recorded the stack of a reading, or else where the stack file has it.
-func (a *app) placeOf(r stackfile.Reading) stackfile.Place {
+// kubeTargetOf returns where an apply has recorded the stack of a reading, or else where the stack file has it.
+func (a *app) kubeTargetOf(r stackfile.Reading) stackfile.KubeTarget {
 	switch {
 	case r.Recorded != nil:
 		return *r.Recorded
 	case a.file != nil:
-		return a.file.PlaceOf(r.Stack)
+		return a.file.KubeTargetOf(r.Stack)
 	}
-	return stackfile.Place{}
+	return stackfile.KubeTarget{}
 }
 
-// at returns an app for the context and the namespace of another stack: those of its place, or else the typed ones. What
+// at returns an app for the context and the namespace of another stack: those of target, or else the typed ones. What
 // the file gives the command's own stack does not count.
-func (a *app) at(place stackfile.Place) *app {
+func (a *app) at(target stackfile.KubeTarget) *app {
 	typed := func(key string) string {
 		if flag := a.flags.flags.Lookup(key); cmdline.Supplied(flag) == 0 {
 			return flag.Value.String()
@@ -82,8 +82,8 @@ func (a *app) at(place stackfile.Place) *app {
 	there := a.trial()
 	there.now, there.getenv, there.shared = a.now, a.getenv, a.shared
 	there.flags = new(*a.flags)
-	there.flags.overrides.CurrentContext = cmp.Or(place.Context, typed(clientcmd.FlagContext))
-	there.flags.overrides.Context.Namespace = cmp.Or(place.Namespace, typed(clientcmd.FlagNamespace))
+	there.flags.overrides.CurrentContext = cmp.Or(target.Context, typed(clientcmd.FlagContext))
+	there.flags.overrides.Context.Namespace = cmp.Or(target.Namespace, typed(clientcmd.FlagNamespace))
 	return there
 }
 

@@ -1,7 +1,6 @@
 package stackfile
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,16 +16,7 @@ const VarFrom = "var-from"
 type Reading struct {
 	Variable, Stack, Output string
 	// Recorded is where an earlier apply has found the stack. It is nil if the file decides that.
-	Recorded *Place
-}
-
-// Place is the context and the namespace of a stack. Each is empty if it is left to the flags and the kubeconfig.
-type Place struct{ Context, Namespace string }
-
-// PlaceOf returns the place that the file gives a stack, which it need not list.
-func (f *File) PlaceOf(name string) Place {
-	s := cmp.Or(f.Stack(name), &f.Unlisted)
-	return Place{Context: s.Value("context"), Namespace: s.Value("namespace")}
+	Recorded *KubeTarget
 }
 
 // ParseReading parses NAME=STACK.OUTPUT. The name of a stack may have dots, and that of an output has none.

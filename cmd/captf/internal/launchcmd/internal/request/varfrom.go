@@ -58,8 +58,8 @@ func (o *Options) declaresSecret(module *root.Module, name string) bool {
 
 // recordOf returns what an apply of a listed stack records of a --var-from.
 func (e Env) recordOf(r stackfile.Reading) provenance.Reading {
-	place := e.Listed.File().PlaceOf(r.Stack)
-	return provenance.Reading{Variable: r.Variable, Stack: r.Stack, Output: r.Output, Context: place.Context, Namespace: place.Namespace}
+	target := e.Listed.File().KubeTargetOf(r.Stack)
+	return provenance.Reading{Variable: r.Variable, Stack: r.Stack, Output: r.Output, Context: target.Context, Namespace: target.Namespace}
 }
 
 // withEphemeralOutputs returns the inputs of a run that repeats the last apply, with the ephemeral variables that this
@@ -76,8 +76,8 @@ func (e Env) withEphemeralOutputs(in inputs, last *launch.Record, d launch.Desir
 		if !slices.Contains(in.lacking(last.Ephemeral), r.Variable) {
 			continue
 		}
-		place := &stackfile.Place{Context: r.Context, Namespace: r.Namespace}
-		file, err := e.readOutput(stackfile.Reading{Variable: r.Variable, Stack: r.Stack, Output: r.Output, Recorded: place}, func() bool { return true })
+		target := &stackfile.KubeTarget{Context: r.Context, Namespace: r.Namespace}
+		file, err := e.readOutput(stackfile.Reading{Variable: r.Variable, Stack: r.Stack, Output: r.Output, Recorded: target}, func() bool { return true })
 		if err != nil {
 			return in, fmt.Errorf("%w; the variable is ephemeral, so no record has its value, but --var can give it", err)
 		}
