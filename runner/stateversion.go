@@ -18,6 +18,8 @@ func (s *setup) vouchesForState(ctx context.Context) bool {
 	case naming.Apply:
 		return s.options.KeepHandover // only captf launch asks for that
 	case naming.Drift, naming.Refresh:
+		ctx, cancel := timeout.BeforeStep(ctx, s.steps.Stop)
+		defer cancel()
 		return s.location.Cluster.IsAsApplied(ctx)
 	}
 	return false
