@@ -53,9 +53,9 @@ type task struct {
 	index      int
 	name       string
 	interrupts chan os.Signal
-	// change says why the stack counts as changed, if it has been judged.
+	// change says why the stack counts as changed, if [batch.judge] has checked that.
 	change string
-	// unsettled names the stacks whose plans make this one's provisional.
+	// unsettled names the stacks that this one reads, and whose outputs may be about to change. Its plan is then provisional.
 	unsettled []string
 }
 
@@ -105,7 +105,7 @@ func (a *app) newBatch(ch *choice) *batch {
 	return b
 }
 
-// run takes each stack to its end, and calls launch for each that is due.
+// run works until every stack has ended. It calls launch for each stack that is due.
 func (b *batch) run(ctx context.Context, signals <-chan os.Signal, launch func(context.Context, task) event) {
 	defer b.console.SetStatus("")
 	rules := schedule.Rules{Limit: b.concurrency, Asks: b.asks}
@@ -127,7 +127,7 @@ func (b *batch) run(ctx context.Context, signals <-chan os.Signal, launch func(c
 			for _, interrupts := range b.interrupts {
 				select {
 				case interrupts <- signal:
-				default: // the stack is not at work, or has signals enough
+				default: // the stack is not running, or its channel is already full of signals
 				}
 			}
 		}
@@ -148,7 +148,7 @@ func (b *batch) status() (int, string) {
 	return len(busy), fmt.Sprintf("%d of %d ended; running: %s", ended, len(b.names), strings.Join(busy, ", "))
 }
 
-// readIn returns the names for [schedule.ReadIn].
+// readIn is like [schedule.ReadIn], but returns the names of the stacks.
 func (b *batch) readIn(reader int, stages ...schedule.Stage) (names []string) {
 	for _, i := range schedule.ReadIn(b.stacks, reader, stages...) {
 		names = append(names, b.names[i])
@@ -256,6 +256,6 @@ func (b *batch) diff(ctx context.Context, t task, job string, errOut io.Writer) 
 	if reportError(errOut, c, err) != result.ExitDone {
 		return nil
 	}
-	p.Diff = review.Cut(p.Diff, false) // no comment has room for more
+	p.Diff = review.Cut(p.Diff, false) // a comment on a pull request has no room for more
 	return &p
 }

@@ -106,7 +106,7 @@ func (b *batch) report() error {
 	}
 	code := b.exitCode()
 	fmt.Fprintln(b.app.streams.ErrOut)
-	_ = writeRows(b.app.streams.ErrOut, b.rows, true) // as for any message on standard error
+	_ = writeRows(b.app.streams.ErrOut, b.rows, true) // a failed write to standard error cannot be reported
 	out := &cmdline.Output{To: b.app.streams.Out}
 	switch b.format {
 	case asJSON:

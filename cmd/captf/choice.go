@@ -24,9 +24,10 @@ const defaultConcurrency = 8
 var (
 	// takingSeveral has the operations that may have several stacks.
 	takingSeveral = []naming.Op{naming.Plan, naming.Apply, naming.Drift, naming.Recover}
-	// ofChoice has the flags that are for the command as a whole, and that no stack's launch gets as they are.
+	// ofChoice has the flags that are for the command as a whole. They are not passed on as typed to each stack's launch.
 	ofChoice = []string{"all", "changed", "concurrency", "approve", "output"}
-	// withoutTable has the flags that the closing table has no outcome for.
+	// withoutTable has the flags that cannot be used with several stacks, because the closing table could not show their
+	// outcome.
 	withoutTable = []string{"destroy", "detach", "dry-run"}
 	// forOneStack has the flags whose value can be right for only one stack.
 	forOneStack = []string{
@@ -113,7 +114,7 @@ type choice struct {
 	// names has the chosen stacks, each after those that it reads.
 	names       []string
 	onlyChanged bool
-	// requiresApproval is true if a stack that does not require an approval yet counts as changed.
+	// requiresApproval is true with --require-approval. A stack that does not require an approval yet then counts as changed.
 	requiresApproval bool
 	hashes           map[string]string // of --approve, by stack
 	asks             bool              // each apply asks a person
@@ -210,7 +211,7 @@ func (ch *choice) takeNames(args []string, all bool) error {
 		}
 	}
 	for _, unlisted := range slices.Sorted(maps.Keys(named)) {
-		if ch.file != nil && (ch.op == naming.Plan || ch.op == naming.Apply) { // its own launch would refuse it, but only after others
+		if ch.file != nil && (ch.op == naming.Plan || ch.op == naming.Apply) { // its own launch would refuse it too, but only after other stacks have run
 			return cmdline.Usage(ch.file.Lacks(unlisted))
 		}
 		ch.names = append(ch.names, unlisted)

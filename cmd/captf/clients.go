@@ -7,8 +7,8 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// clientCache has a client for each context of the kubeconfig, for the stacks of one command. They differ in no other
-// flag that concerns a client. The zero value is ready.
+// clientCache lets the stacks of one command share a client for each context of the kubeconfig. The context is the only
+// setting of a client in which those stacks can differ. The zero value is ready.
 type clientCache struct {
 	mu        sync.Mutex
 	byContext map[string]kubernetes.Interface

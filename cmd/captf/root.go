@@ -35,7 +35,7 @@ type app struct {
 	stackFile string           // the value of --stack-file
 	file      *stackfile.File  // nil unless the command has taken flags from a stack file
 	listed    *stackfile.Stack // the stack that the command names, if file lists it
-	typed     string           // with file: [programs.captf] without those flags
+	typed     string           // if file is set: [programs.captf] with only the flags that were typed
 }
 
 // streams are the standard streams of the process.

@@ -109,7 +109,7 @@ func (a *app) withStackFile(c *cobra.Command, args []string) ([]string, error) {
 	}
 	a.file, a.typed = file, trial.programs().captf
 	if a.among != nil && a.among.Survey != nil {
-		return slices.Concat(supplied, args), nil // the note is for a stack that is launched
+		return slices.Concat(supplied, args), nil // a check for changes prints no note about the file's flags
 	}
 	if a.listed != nil {
 		note = "using " + file.Path + ": " + strings.Join(trial.choices(stack, command), ", ")

@@ -24,7 +24,7 @@ type stackView struct {
 	Name      string `json:"name"`
 	Context   string `json:"context"`
 	Namespace string `json:"namespace"`
-	// Folder is the key file, or else root or module.
+	// Folder is the value of the stack's key "file", or else of "root" or "module".
 	Folder string   `json:"folder"`
 	Reads  []string `json:"reads"`
 	// Change says why the stack counts as changed, with --changed.

@@ -76,8 +76,8 @@ func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []
 	return st, nil
 }
 
-// addRefusal treats a launch that a safeguard has refused as a stopped run, because only a new plan gets past that. The
-// owner of any other Job approves a plan in another way.
+// addRefusal treats a launch that a safeguard has refused as a stopped run, because only a new plan gets past that. It
+// skips a Job that captf launch has not started, whose owner approves plans in another way.
 func (cl *cluster) addRefusal(ctx context.Context, s *inventory.Stack, st *standing, judged []launch.Run) {
 	if st.Cause == nil || !st.Cause.NeedsReview() || st.Cause.Plain != nil {
 		return

@@ -19,7 +19,7 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// missingValue is the error for an output that an apply of its stack has yet to make.
+// missingValue is the error for an output that does not exist until its stack is applied.
 type missingValue struct {
 	stack string
 	cause error

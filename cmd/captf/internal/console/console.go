@@ -58,7 +58,7 @@ func (c *Console) print(text []byte) {
 		fmt.Fprintf(&all, "%.*s", width-1, table.Printable(c.status)) // a line that wraps could not be erased
 	}
 	if all.Len() > 0 {
-		_, _ = c.out.Write(all.Bytes()) // as for any message on standard error
+		_, _ = c.out.Write(all.Bytes()) // a failed write to standard error cannot be reported
 	}
 }
 

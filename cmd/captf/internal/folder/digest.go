@@ -15,11 +15,11 @@ import (
 	"github.com/captf/captf-runner/internal/files/subpath"
 )
 
-// The digest of an upload covers the files that can matter to a run, so that it outlasts a commit to anything else. It
-// follows the rules of a plan's hash. But that is made in the Job, and also has the plan. So the digest adds the files that
-// the configuration is known to read, and those that a module from elsewhere might.
+// The digest of an upload covers only the files that can matter to a run, so that a commit to other files does not change
+// it. It chooses files as a plan's hash does. But that hash also covers the plan, which the digest cannot. To make up for
+// that, the digest adds the files that the configuration is known to read, and those that a downloaded module might read.
 //
-// It is a hash, a colon, and the folder whose tracked files count too, if there is one.
+// A digest has the form HASH:FOLDER. If FOLDER is not empty, the hash also covers all files that git tracks there.
 
 // Matches reports whether the root module in dir would still get this [Upload.Digest]. It packs nothing, and leaves out
 // the checks of [Options.Pack].
@@ -28,7 +28,7 @@ func (c *Cache) Matches(dir string, o Options, digest string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	// Only packing shows how much of the repository fits into the upload, so go by what did.
+	// Only packing shows how much of the repository fits into the upload, so take that folder from the given digest.
 	if _, around, _ := strings.Cut(digest, ":"); around != "" {
 		t.around = filepath.Join(t.root, around)
 	}
@@ -67,7 +67,7 @@ func (t *tree) digest(o Options) (string, error) {
 	return fmt.Sprintf("%x:%s", sum.Sum(nil), around), nil
 }
 
-// mayReadAnything reports whether the configuration does not show which files a run reads.
+// mayReadAnything reports whether a run might read any file, because the configuration does not show which ones it reads.
 func (t *tree) mayReadAnything() (bool, error) {
 	isAround := func(path string) bool { return path != t.root && subpath.Contains(path, t.root) }
 	if t.usage.MayReadAnywhere() || slices.ContainsFunc(slices.Concat(t.usage.Values, t.usage.Handed), isAround) {
@@ -81,8 +81,9 @@ func (t *tree) mayReadAnything() (bool, error) {
 	return false, nil
 }
 
-// mattering returns the function that tells whether a run may read a needed file. A module's folder is uploaded whole,
-// also with its README, the variable files of other environments, and the root modules below it.
+// mattering returns a function that reports whether a run might read a file of t.needed. Not all of them matter,
+// because a module's folder is uploaded whole, with its README, the variable files of other environments, and the root
+// modules below it.
 func (t *tree) mattering(o Options) func(path string) bool {
 	named := slices.Concat(t.exempt, t.usage.Handed, []string{filepath.Join(t.root, "terraform.d")})
 	otherRoots := map[string]bool{}
@@ -92,14 +93,14 @@ func (t *tree) mattering(o Options) func(path string) bool {
 	}
 	for path, e := range t.needed {
 		dir, name := filepath.Dir(path), filepath.Base(path)
-		if e.target != "" { // a file is mentioned by the name of its link
+		if e.target != "" { // the configuration may name only the link, so its target counts too
 			named = append(named, path, e.target)
 		}
 		if root.IsConfig(name) && !t.modules[dir] {
 			otherRoots[dir] = true
 		}
 		if dir == t.root && root.IsAutoLoaded(name) {
-			content, _ := os.ReadFile(path) // its digest reports the error
+			content, _ := os.ReadFile(path) // digestOfFile reports the error later
 			values = append(values, content...)
 		}
 	}
@@ -124,7 +125,7 @@ func (t *tree) mattering(o Options) func(path string) bool {
 				isInModule = true
 			}
 		}
-		// What a module from elsewhere mentions is not known, and it can read below path.root.
+		// The text of a downloaded module is not known here, and it might read files below path.root.
 		return !isInModule || t.usage.Remote && !isOfNoModule
 	}
 }

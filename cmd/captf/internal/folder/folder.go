@@ -91,9 +91,9 @@ type Options struct {
 	Listed []string
 	// StackDir is the folder of the stack file, without symbolic links, or "". Without git, it stands for the repository.
 	StackDir string
-	// ForApply adds the checks that must not block a destroy or a drift check. They refuse a .env, an .envrc, a
-	// variable file and what an archive_file excludes, if git does not track it and it cannot be left out, unless
-	// Include, Listed, Given or Settings names that very file.
+	// ForApply adds the checks that must not block a destroy or a drift check. They refuse to upload an untracked file
+	// that may be private: a .env, an .envrc, a variable file, or a file that an archive_file excludes. Such a file is
+	// allowed if Include, Listed, Given or Settings names that very file.
 	ForApply bool
 	// WithDigest asks for [Upload.Digest].
 	WithDigest bool

@@ -19,7 +19,7 @@ type limit struct {
 	typed []string // what a person has named: the paths of Options.Include, and a root that lies outside top
 }
 
-// limitKey has all on which [repo.Limit] depends.
+// limitKey holds the arguments of [repo.Limit], as the key of its cached result.
 type limitKey struct {
 	top, stackDir string
 	isInStackDir  bool
@@ -36,7 +36,7 @@ func (c *Cache) limitOf(root string, o Options) (l limit) {
 		if err == nil {
 			path, err = filepath.EvalSymlinks(path)
 		}
-		if err == nil { // including the path reports an error
+		if err == nil { // the error is reported later, when the path is included
 			l.typed = append(l.typed, path)
 		}
 	}

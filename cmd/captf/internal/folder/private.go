@@ -22,8 +22,8 @@ var (
 	sampleFile = lazyregexp.New(`\b(example|sample|template|dist)\b`)
 )
 
-// isUnused reports whether a file is private or excluded from an archive, and evidently of no use to the run. A provider
-// may read a .env by default, so that also has to be among the excludes of an archive.
+// isUnused reports whether a file is private or excluded from an archive, and evidently of no use to the run. A
+// provider may read a .env by default, so a .env counts as unused only if an archive excludes it too.
 func (t *tree) isUnused(path string) bool {
 	isCandidate := t.isPrivate(path) || t.isExcluded(path)
 	if !isCandidate || isAmong(t.given, path) {
@@ -89,7 +89,7 @@ func (t *tree) checkPrivate(settings []fs.FileInfo) error {
 		return nil
 	}
 	first := cmp.Or(privateLink[private[0]], private[0]) // a link brings its target along, whatever the rules say of that
-	// Advise one line for a whole folder, such as .venv.
+	// Name a whole excluded folder, such as .venv, so that the user needs only one line in the .terraformignore.
 	for t.isExcluded(filepath.Dir(first)) {
 		first = filepath.Dir(first)
 	}
@@ -131,9 +131,9 @@ func isAmong(files []fs.FileInfo, path string) bool {
 	return err == nil && slices.ContainsFunc(files, func(file fs.FileInfo) bool { return os.SameFile(file, info) })
 }
 
-// isPrivate reports whether git does not track a file, and its name is one under which people keep the secrets of their
-// shell or of an environment, or an archive excludes it. Without git, nothing tells a private variable file from a shared
-// one, and the same goes for what an archive excludes.
+// isPrivate reports whether a file that git does not track may hold a person's secrets: it is named like a .env or a
+// variable file, or an archive excludes it. Without git only a name like .env counts, because nothing shows whether the
+// other files are shared.
 func (t *tree) isPrivate(path string) bool {
 	if t.workTree != "" && t.isExcluded(path) {
 		return true

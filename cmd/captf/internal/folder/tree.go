@@ -35,7 +35,7 @@ type tree struct {
 	cache          *Cache
 	root           string
 	entries        map[string]entry
-	needed         map[string]entry // the entries without those that are taken only because git tracks them
+	needed         map[string]entry // the entries, except those that were added only because git tracks them
 	around         string           // the folder whose tracked files were added, if any
 	above, omitted []string
 	modules        map[string]bool // the directories of the modules that were examined
@@ -296,7 +296,7 @@ func (t *tree) add(path string) error {
 	before := len(t.entries)
 	err = t.addBelow(path)
 	if len(t.entries) == before && !t.isExempt(path) && t.isUnused(path) {
-		delete(t.entries, path) // not even its name is needed
+		delete(t.entries, path) // leave out the unused folder itself too
 	}
 	return err
 }
@@ -353,7 +353,8 @@ func (t *tree) excludes(path string, isDir bool) (bool, error) {
 	return false, nil
 }
 
-// isExempt reports whether the user has included a path, or a folder around it that is not around the root too.
+// isExempt reports whether the user has included a path, or a folder around it. A folder that contains the root does
+// not count.
 func (t *tree) isExempt(path string) bool {
 	return slices.ContainsFunc(t.exempt, func(dir string) bool { return subpath.Contains(dir, path) })
 }

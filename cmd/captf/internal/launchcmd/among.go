@@ -18,9 +18,10 @@ import (
 // Survey finds out which stacks have changed. One serves all stacks of a command.
 type Survey = request.Survey
 
-// Among is the part that a launch plays in a command with several stacks. The launch fills in the last fields.
+// Among connects one launch to a command that works on several stacks. The command sets the first fields, and the
+// launch reports back in Report and the fields after it.
 type Among struct {
-	// Survey, if not nil, replaces the launch with the question whether the stack has changed.
+	// Survey, if not nil, makes the launch only check whether the stack has changed, and start no Job.
 	Survey *Survey
 	// Provisional says why a plan gets no hash, if it is provisional.
 	Provisional string
@@ -33,7 +34,7 @@ type Among struct {
 	follow.Report
 	// Change is the answer of the Survey: why the stack has changed, or "".
 	Change string
-	// WasApplied is true if an earlier command has carried out the approval.
+	// WasApplied is true if an earlier command has already applied the approved plan.
 	WasApplied bool
 }
 
@@ -67,7 +68,8 @@ func (a *Among) parser(options *request.Options) parser {
 	}
 }
 
-// earlierApplies returns [carryingOut] for the runs of a stack, unless its state was written since.
+// earlierApplies returns the applies that have already used the approval; see [carryingOut]. It returns none if another
+// program has written the state since.
 func (a *Among) earlierApplies(ctx context.Context, e request.Env, name string) ([]history.Run, error) {
 	if a.Approval == "" {
 		return nil, nil
@@ -87,7 +89,7 @@ func (a *Among) earlierApplies(ctx context.Context, e request.Env, name string) 
 	if err != nil {
 		return nil, err
 	}
-	// Without its history a used hash is still refused, by the runner.
+	// An unreadable history does no harm, because the runner also refuses a hash that has been used.
 	past, _ := store.Store{Secrets: client.CoreV1().Secrets(namespace)}.Read(ctx, stack.Suffix)
 	applies := carryingOut(past.WithJobs(stack.Jobs).Runs, a.Approval)
 	if len(applies) == 0 || !applies[0].Succeeded() || applies[0].Unrecorded() {
@@ -104,7 +106,8 @@ func (a *Among) earlierApplies(ctx context.Context, e request.Env, name string) 
 // has changed the stack since. A repeated command then needs no new Job. runs is sorted oldest first.
 func carryingOut(runs []history.Run, hash string) (applies []history.Run) {
 	for _, r := range slices.Backward(runs) {
-		// A plan without changes has the same hash each time, and each of its applies records new inputs.
+		// Stop at the plan that gave this hash. A plan without changes gets the same hash each time, but has to be applied
+		// again to record the new inputs.
 		isPlannedAgain := r.Op == naming.Plan && r.Plan != nil && r.Plan.Hash == hash
 		switch {
 		case isPlannedAgain:

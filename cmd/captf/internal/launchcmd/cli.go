@@ -39,9 +39,9 @@ type Env struct {
 	Interrupts <-chan os.Signal
 	// Connect returns a client, and the namespace selected by flags and kubeconfig.
 	Connect func() (kubernetes.Interface, string, error)
-	// Listed returns the stack of the command if a stack file lists it, and otherwise nil. It may be nil itself.
+	// Listed returns the stack of the command if a stack file lists it, and otherwise nil. The field may be nil too.
 	Listed func() *stackfile.Stack
-	// Output reads the output of another stack, for --var-from. Its error is [Changing] if it has to be asked again.
+	// Output reads the output of another stack, for --var-from. It returns [Changing] while a Job changes that stack.
 	Output func(context.Context, stackfile.Reading) (state.Output, error)
 	// Among is nil, unless the launch is one of several that a command makes.
 	Among *Among

@@ -171,7 +171,7 @@ func (f Facts) whyNewPlan() string {
 		return "The run may have gone on after the backup."
 	case f.Overtaken != "":
 		return "The later job " + f.Overtaken + " has changed the stack."
-	case run.Reason == string(result.ReasonWrongPlace) && !f.recoveryIsDue(): // no approval gets a recovery past that
+	case run.Reason == string(result.ReasonWrongPlace) && !f.recoveryIsDue(): // an approval would not help a recovery that is in the wrong place
 		return wrongPlace
 	case f.stop().NeedsPlan || len(f.objects(cause.HalfMade)) > 0 || f.hazards().WriteOnly != "" || f.hazards().Actions != "":
 		return "The same " + f.same() + " would not finish it."

@@ -19,7 +19,7 @@ import (
 var redirecting = []string{"GIT_DIR", "GIT_COMMON_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE"}
 
 // Git returns the output of a git command, which it runs at the top of the repository around dir. Paths in the
-// arguments are no patterns.
+// arguments are taken literally, not as patterns.
 func Git(dir string, args ...string) (string, error) {
 	top := gittop.Of(dir)
 	if top == "" {

@@ -11,7 +11,7 @@ import (
 type Stage int
 
 const (
-	// Unjudged is a stack that is launched only if it has changed. Judging is one about which that is being found out.
+	// Unjudged is a stack that is launched only if it has changed, and has not been checked yet. Judging is being checked.
 	Unjudged Stage = iota
 	Judging
 	// Due is a stack that has yet to be launched.
@@ -23,7 +23,8 @@ const (
 	Done
 	// Unsettled is a plan after which the stack's outputs are not known: it changes one, or is provisional itself.
 	Unsettled
-	// Failed is a stack that has failed, or has got a no. Skipped is one that reads such a stack, or a skipped one.
+	// Failed is a stack that has failed, or whose plan a person has declined. Skipped is one that reads such a stack, or a
+	// skipped one.
 	Failed
 	Skipped
 	// Left is a stack that was not started, because the command has got a signal.

@@ -8,7 +8,7 @@ const maxAliased = 4 << 20
 
 // resolveAliases replaces each alias in a document with the node that it names.
 func (p parser) resolveAliases(document *yaml.Node) error {
-	sizes := map[*yaml.Node]int{} // of the anchors that have ended
+	sizes := map[*yaml.Node]int{} // the expanded size of each anchor that has been read to its end
 	aliased := 0
 	var resolve func(n *yaml.Node) (size int, _ error)
 	resolve = func(n *yaml.Node) (size int, _ error) {

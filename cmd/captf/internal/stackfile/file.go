@@ -85,7 +85,7 @@ func looksLikeStackFile(path string) bool {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return false
 	}
-	text, _ := textfile.ReadFile(path, maxSize) // one that cannot be read would be of no use either
+	text, _ := textfile.ReadFile(path, maxSize) // an unreadable file could not serve as a stack file anyway
 	return stacksKey.Match(text)
 }
 

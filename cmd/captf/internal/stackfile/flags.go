@@ -53,7 +53,8 @@ func (c Command) takes(key, named string) bool {
 		return false
 	}
 	repeatsLastApply := c.value("keep-root") != "false" && (!c.PlansOrApplies() || c.IsRecorded())
-	// A pipeline starts a recovery before any review, so the file's root module may be that of a pull request.
+	// Without a record, the operation takes its inputs from the file. A recovery does not: a pipeline starts it before any
+	// review, so the file's root module might be that of a pull request.
 	if c.Unrecorded && c.Op != naming.Recover && !c.PlansOrApplies() {
 		repeatsLastApply = false
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// inherit puts the entries of base that a stack does not replace before its own, which it changes. base is the defaults,
-// or a mapping that the stack merges with <<.
+// inherit returns the entries of base that own does not replace, followed by own. It modifies own, to note which lists
+// those entries hide. base is the defaults, or a mapping that the stack merges with <<.
 func inherit(own, base []entry) []entry {
 	var kept []entry
 	for _, b := range base {

@@ -51,8 +51,8 @@ func keys() []string { return slices.Sorted(maps.Keys(roles)) }
 // lifting has the values that would take a safeguard away. Any commit can change the file, so only a person may give them.
 var lifting = map[string]string{"require-approval": "false", "policy": "none", "on-unknown": "continue", "receipts": "false"}
 
-// mayBeNone has the keys for which an empty value says that the stack has none. A plan or an apply needs that word before
-// it goes without what the last apply had.
+// mayBeNone has the keys for which an empty value says that the stack has none. A plan or an apply drops such a setting
+// of the last apply only if it is explicitly empty.
 var mayBeNone = []string{"service-account", "env-from-secret", "pass-env", "job-patch", "backend-config", "workspace"}
 
 func isPath(key, value string) bool { return relaunch.Flag{Name: key, Value: value}.NamesFile() }

@@ -50,7 +50,7 @@ func (s *Stack) Reads() (names []string) {
 	return names
 }
 
-// CheckReading returns an error if the stack may not read another one, which a typed flag names.
+// CheckReading checks the stack that a typed --var-from names. The file has to list it, and it must not in turn read s.
 func (s *Stack) CheckReading(other string) error {
 	if s.file.Stack(other) == nil {
 		return s.file.Lacks(other)

@@ -102,8 +102,8 @@ func (f *follower) prompt(show func(), late <-chan time.Time) (line string, answ
 	return "", false
 }
 
-// readLine is [Env.Ask] for a launch that has the terminal to itself. If the last question has got no line, that read
-// is still pending, and serves this one, so that two goroutines never read the keyboard at once.
+// readLine is [Env.Ask] for a launch that has the terminal to itself. If the last question got no answer, its read is
+// still pending. readLine reuses that read, so that two goroutines never read the keyboard at once.
 func (f *follower) readLine() (line <-chan string, end func()) {
 	if f.typed == nil {
 		f.typed = make(chan string, 1)

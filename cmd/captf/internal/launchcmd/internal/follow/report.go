@@ -48,7 +48,7 @@ func (f *follower) noteReport(run launch.Run) {
 		r.Next = f.afterPlan(run)
 	default:
 		r.Detail = strings.TrimPrefix(strings.TrimPrefix(display.Did(o.Result), ": "), ", and ")
-		// The counts lack what an interrupted Job of the same apply has done.
+		// The counts are incomplete if an interrupted Job has done a part of this apply.
 		isCounted := res.Changes != nil && plan.RestOf == "" && !f.isRetried
 		r.ChangesOutputs = run.Op == naming.Apply && (!isCounted || res.Changes.OutputChanges > 0)
 	}

@@ -56,9 +56,9 @@ func (n *Namespace) has(secret string) bool {
 
 // Apply is the last successful apply of a stack.
 type Apply struct {
-	// Record has no files.
+	// Record is the record of that apply, without its files.
 	Record launch.Record
-	// RequiresApproval is true if the stack does so now.
+	// RequiresApproval is true if the stack now requires an approval.
 	RequiresApproval bool
 
 	namespace *Namespace
@@ -90,8 +90,9 @@ func (n *Namespace) Find(arg string) *Apply {
 	return a
 }
 
-// Disturbance returns why the stack may no longer be as the apply has left it, in words that follow its name. It returns
-// "" if nothing but drift checks and refreshes have written its state, and it waits for nothing.
+// Disturbance returns why the stack may no longer be as the apply has left it, as the rest of a sentence that starts
+// with the stack's name. It returns "" if nothing but drift checks and refreshes have written its state, and it waits
+// for nothing.
 func (a *Apply) Disturbance(ctx context.Context) (string, error) {
 	n, suffix := a.namespace, naming.Suffix(a.stack)
 	if slices.ContainsFunc([]string{rootslot.Unfinished.Secret(suffix), rootslot.Targeted.Secret(suffix)}, n.has) {
@@ -109,7 +110,7 @@ func (a *Apply) Disturbance(ctx context.Context) (string, error) {
 		return "has lost its state", nil
 	}
 	past, err := store.Store{Secrets: secrets}.Read(ctx, suffix)
-	if err != nil { // also if it is damaged, which does not stop a launch
+	if err != nil { // a damaged history is no error here, because it does not stop a launch
 		return "has a history that cannot be read", ctx.Err()
 	}
 	first := set.Found[0]
@@ -150,7 +151,7 @@ func judgeRuns(runs []history.Run, origin string, isElsewhere bool) string {
 		switch {
 		case r.Op == naming.Plan || r.Op == naming.Drift || r.Op == naming.Refresh:
 		case r.Refused() && !r.Unfinished && r.Recovered == 0:
-		case r.Op == naming.Exec && r.Outcome != history.Running && !isElsewhere: // the state shows whether it has only read
+		case r.Op == naming.Exec && r.Outcome != history.Running && !isElsewhere: // if it has written the state, Disturbance sees that in the Secrets
 		default:
 			return fmt.Sprintf("has had the %s of %s since its last complete apply", r.Op, r.Name())
 		}

@@ -27,7 +27,7 @@ func (in inputs) digest(d launch.Desired) string {
 }
 
 // digestOfSettings covers the variables that a record keeps, the image, and what chooses the credentials, the pod, the
-// backend and the policy. The inputs have a folder, and the defaults from the last apply.
+// backend and the policy. The inputs must have a folder, and must already have the defaults from the last apply.
 func (in inputs) digestOfSettings() string {
 	variables := maps.Clone(in.variables)
 	maps.DeleteFunc(variables, func(file string, _ []byte) bool {
@@ -44,7 +44,7 @@ func (in inputs) digestOfSettings() string {
 		t.BackendConfig, t.Workspace, t.Policy,
 	})
 	for _, r := range in.readings {
-		if in.folder.isEphemeral(r.Variable) { // only an apply can change where later runs read its value
+		if in.folder.isEphemeral(r.Variable) { // later runs read it from the recorded output, which only an apply can change
 			text = fmt.Appendf(text, "%q", r)
 		}
 	}

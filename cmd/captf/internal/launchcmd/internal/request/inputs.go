@@ -38,13 +38,14 @@ type inputs struct {
 	variables map[string][]byte
 	// variableSources describes the files of --var-file, from which some of them come.
 	variableSources []provenance.File
-	readings        []provenance.Reading // the --var-from of a listed stack that have given a value
+	readings        []provenance.Reading // the outputs that a listed stack has read with --var-from
 	shell           shellVariables
 	cliConfig       []byte
 	recordedDigest  string // see [inputs.digest]
 	// namesSpot is true if the command line has --spot, also with the value false.
 	namesSpot bool
-	// addsBackendConfig is true if the record stands in for the stack file's backend-config, to which a typed one adds.
+	// addsBackendConfig is true if a typed --backend-config adds to the recorded values instead of replacing them, as it
+	// would add to those of the stack file.
 	addsBackendConfig bool
 	// dropsPolicy is true with --policy=none. remembersPolicy is true if Template.Policy is that of the last apply.
 	dropsPolicy, remembersPolicy bool

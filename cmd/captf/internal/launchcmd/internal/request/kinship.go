@@ -10,7 +10,8 @@ import (
 
 // This file asks git how a checkout is related to that of the last apply.
 
-// addKinship completes the source of a checkout in dir, which has its commit, and tells f how it stands to the last one.
+// addKinship returns source with the ancestors and the trunk of the checkout in dir. source.Commit must be set. It also
+// notes in f how that commit is related to the one of the last apply.
 func addKinship(f *provenance.Facts, source provenance.Source, dir string) provenance.Source {
 	ancestors, parents := ancestorsIn(dir, source.Commit)
 	source = source.WithAncestors(ancestors, f.Last.Source)
@@ -33,8 +34,8 @@ func addKinship(f *provenance.Facts, source provenance.Source, dir string) prove
 
 const localTrunk = "refs/heads/main"
 
-// trunkBase returns the merge base of a commit and the trunk, or "". The clone of a pipeline often has no origin/HEAD,
-// and a person's own main may have commits that nobody else has.
+// trunkBase returns the merge base of a commit and the trunk, or "". It falls back on origin/main, because the clone of
+// a pipeline often has no origin/HEAD. The local main comes last, because it may have commits that nobody else has.
 func trunkBase(dir, commit string) string {
 	for _, trunk := range []string{"refs/remotes/origin/HEAD", "refs/remotes/origin/main", localTrunk} {
 		if gitSays(dir, "rev-parse", "--verify", "--quiet", trunk) != "" {
@@ -44,14 +45,14 @@ func trunkBase(dir, commit string) string {
 	return ""
 }
 
-// isDropped reports whether neither main nor a branch of any remote has a commit that the clone has.
+// isDropped reports whether a commit exists in the clone, but is neither on main nor on a branch of any remote.
 func isDropped(dir, commit string) bool {
 	refs, err := repo.Git(dir, "for-each-ref", "--count=1", "--contains="+commit, "refs/remotes", localTrunk)
 	return err == nil && refs == ""
 }
 
-// ancestorsIn returns the newest commits before a commit, which may be "", and the parents of it and of those. It reads
-// the commits as they are stored, because a shallow clone hides the parents of its oldest ones from other formats.
+// ancestorsIn returns the newest ancestors of a commit, and the parents of each commit that it has read. Both are empty if
+// commit is "". It uses the raw format, because in the others a shallow clone hides the parents of its oldest commits.
 func ancestorsIn(dir, commit string) (ancestors []string, parents map[string][]string) {
 	parents = map[string][]string{}
 	raw := gitSays(dir, "rev-list", "--pretty=raw", fmt.Sprint("--max-count=", provenance.MaxAncestors), commit, "--")

@@ -16,10 +16,10 @@ import (
 // backend. If the record filled them in, no commit could take one away, and a flag that somebody has typed once would
 // hold for every later pull request.
 
-// withoutListedAccess returns the record of the last apply without the settings that the stack file decides. The
-// second result has the lines to write for each recorded setting that is not mentioned, since the user may mean to keep
-// it or to drop it. mentions reports whether the file or a flag has a key. ownBackend is true if the root module may
-// have a backend of its own.
+// withoutListedAccess returns the record of the last apply without the settings that the stack file decides. If neither
+// the file nor a flag mentions a recorded setting, the user may mean to keep it or to drop it. For each such setting,
+// the second result says what to write into the file. mentions reports whether the file or a flag has a key. ownBackend
+// is true if the root module may have a backend of its own.
 func withoutListedAccess(last *launch.Record, mentions func(key string) bool, ownBackend bool) (*launch.Record, []string) {
 	if last == nil || last.Access == nil {
 		return last, nil

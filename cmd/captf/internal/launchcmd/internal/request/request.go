@@ -141,7 +141,7 @@ func (o *Options) clearPlanJSON() error {
 	if o.planJSON == "" || o.dryRun {
 		return nil
 	}
-	if err := repo.CheckTyped(o.planJSON, o.stackDir()); err != nil { // or a commit could have another file removed
+	if err := repo.CheckTyped(o.planJSON, o.stackDir()); err != nil { // otherwise a link in a commit could make this remove another file
 		return cmdline.Usagef("--plan-json %s: %w", o.planJSON, err)
 	}
 	if err := planjson.Clear(o.planJSON); err != nil {

@@ -24,8 +24,8 @@ func typedVariables(c relaunch.Command) (names []string) {
 	return names
 }
 
-// missable returns those of the named variables whose values in the inputs from would be missed by the uploaded root
-// module. It would miss none that it does not declare, that is ephemeral, or that equals the default.
+// missable returns those of names whose loss would matter to the uploaded root module. Their values are in the argument
+// from. A variable does not matter if it is not declared, is ephemeral, or has its default value.
 func (u *upload) missable(names []string, from inputs) []string {
 	if len(names) == 0 {
 		return nil

@@ -22,7 +22,8 @@ import (
 //
 // The zero value is ready, and is safe for concurrent use.
 type Survey struct {
-	// RequiresApproval judges each stack as for an apply with --require-approval, which the launch of a plan cannot have.
+	// RequiresApproval judges each stack as for an apply with --require-approval, even for a plan, whose own launch does
+	// not get that flag.
 	RequiresApproval bool
 
 	files folder.Cache
@@ -36,9 +37,10 @@ type namespaceKey struct {
 	name   string
 }
 
-// Change returns why a stack counts as changed, in words that follow its name, such as "has no recorded apply". It
-// returns "" only if the stack is known to be unchanged. It starts no Job, packs no upload, writes nothing, and never
-// calls [Env.Say]. An unchanged stack costs three requests of its own, so ask about several stacks at once.
+// Change returns why a stack counts as changed, as the rest of a sentence that starts with its name, such as "has no
+// recorded apply". It returns "" only if the stack is known to be unchanged. It starts no Job, packs no upload, writes
+// nothing, and never calls [Env.Say]. An unchanged stack costs three requests of its own, so ask about several stacks
+// at once.
 //
 // o has the parsed flags of a plan or an apply, with those of the stack file; both operations get the same answer. e and
 // arg are as for [Options.Request], which may be called with the same o afterwards. Flags that only say how a run is

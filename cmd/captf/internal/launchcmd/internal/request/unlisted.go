@@ -54,9 +54,10 @@ func (r *Request) checkUnlisted(ctx context.Context, e Env, in inputs) (warning 
 	return warning, nil
 }
 
-// findUnlisted returns the name of a live stack with the root module of these inputs, which has come from a stack file,
-// and which the file no longer lists. It returns "" if there is none, or if the listed stack has applied before.
-// isRelated is false if nothing shows that the stack has come from this repository. file is the [relaunch.Command.StackFile] of this launch.
+// findUnlisted looks for the former name of a listed stack: a live stack that has the root module of these inputs, was
+// launched from a stack file, and is no longer listed. It returns "" if there is none, or if the listed stack has
+// applied before. isRelated is false if nothing shows that the old stack has come from this repository. file is the
+// [relaunch.Command.StackFile] of this launch.
 func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *stackfile.Stack, file string, in inputs) (name string, isRelated bool, _ error) {
 	stacks, err := namespace.Stacks(ctx)
 	if err != nil {
@@ -76,17 +77,17 @@ func findUnlisted(ctx context.Context, namespace inventory.Namespace, listed *st
 		if command == nil || command.StackFile == "" || command.StackFile == cmdline.NoStackFile {
 			continue
 		}
-		if command.StackFile != file && isInCheckout(command.StackFile) { // as with one file for each environment
+		if command.StackFile != file && isInCheckout(command.StackFile) { // it belongs to another stack file, such as that of another environment
 			continue
 		}
 		kept, err := rootstore.Store{Secrets: namespace.Client.CoreV1().Secrets(namespace.Name), Object: s.Object}.Peek(ctx, rootstore.Applied)
 		if err != nil {
 			return "", false, err
 		}
-		// The command has no root module after --recorded, and some applies leave no record.
+		// Use both the command and the record: a command with --recorded names no root module, and some applies leave no record.
 		root := launch.Record{Folder: command.Value("file"), Root: command.Value("root"), Module: command.Value("module"), Image: command.Value("image")}
 		if kept != nil {
-			_ = json.Unmarshal([]byte(kept.Record), &root) // a damaged record leaves what the command says
+			_ = json.Unmarshal([]byte(kept.Record), &root) // if the record is damaged, the command's values stay
 		}
 		if in.hasRootOf(root) {
 			name, isRelated = s.Object.Name, in.mayShareHistory(provenance.Decode(root.Provenance))
@@ -121,7 +122,7 @@ func lastApplyOf(s *inventory.Stack) *history.Run {
 	}
 	var past history.History
 	if s.History != nil {
-		past, _ = history.DecodeDigest(*s.History) // a damaged history leaves the Jobs
+		past, _ = history.DecodeDigest(*s.History) // if the history is damaged, go by the Jobs alone
 	}
 	summary := history.Summarize(past.WithJobs(s.Jobs).Runs, s.Jobs)
 	return cmp.Or(summary.Applied, summary.Hotfix, summary.Unfinished)

@@ -26,8 +26,8 @@ import (
 // A destroy, a drift check and the like repeat the last apply. This file is for a stack that has no record of one, such
 // as a stack that has moved in with a backend of its own.
 
-// addUnrecorded adds the flags that the stack file has in place of a record, as if they had come before the typed ones.
-// It reports whether there are any.
+// addUnrecorded adds the stack file's flags for the inputs that a record would otherwise give, as if they had come
+// before the typed flags. It reports whether it has added any.
 func (o *Options) addUnrecorded(listed *stackfile.Stack) (bool, error) {
 	args, err := listed.Flags(stackfile.Command{Given: o.flags, Op: o.op, Unrecorded: true})
 	if err != nil {
@@ -71,8 +71,9 @@ func (r *Request) checkUnrecordedDestroy(in inputs) error {
 		ErrUnreviewed, r.howToApprove(naming.Destroy))}
 }
 
-// checkNoOwnBackend is for a destroy that has no root module. Without a state in Secrets, the launcher would report that
-// nothing is left. That is not known if a Job of the stack may have used a backend of its own, as a plan does.
+// checkNoOwnBackend is for a destroy that has no root module. Without a state in Secrets, the launcher would report
+// that nothing is left. So this refuses the destroy if a Job of the stack, even a plan, may have used the root module's
+// own backend, which could still have resources.
 func checkNoOwnBackend(ctx context.Context, client kubernetes.Interface, id naming.Object) error {
 	_, err := client.CoreV1().Secrets(id.Namespace).Get(ctx, naming.StateSecret(naming.Suffix(id), 0), metav1.GetOptions{})
 	if !absent.Is(err) {

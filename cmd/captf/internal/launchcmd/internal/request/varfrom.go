@@ -65,8 +65,8 @@ func (e Env) recordOf(r stackfile.Reading) provenance.Reading {
 // withEphemeralOutputs returns the inputs of a run that repeats the last apply, with the ephemeral variables that this
 // apply has taken from other stacks. The record has the values of all other variables.
 //
-// Such a value is often a credential, and a pipeline starts a recovery before any review. So the record says where it is
-// read, and the stack file of the checkout does not.
+// Such a value is often a credential, and a pipeline starts a recovery before any review. So the record decides which
+// output is read. The stack file might be that of an unreviewed pull request.
 func (e Env) withEphemeralOutputs(in inputs, last *launch.Record, d launch.Desired) (inputs, error) {
 	if e.Listed == nil || last == nil || !repeats(d) || d.Op == naming.Restore {
 		return in, nil

@@ -21,11 +21,11 @@ type variable struct {
 	from   *stackfile.Reading // nil unless it is a --var-from
 }
 
-// readVariables converts those flags to one file for each variable, and gives the inputs these and their sources. The
-// files go into a Secret, so that no value appears in the Job's spec. module is the root module of -f, or nil.
+// readVariables converts those flags to one file for each variable, and adds those files and their sources to the inputs.
+// The files go into a Secret, so that no value appears in the Job's spec. module is the root module of -f, or nil.
 func (o *Options) readVariables(in *inputs, module *root.Module, e Env) error {
 	last := map[string]root.VarFile{}
-	readings := map[string]*stackfile.Reading{} // only an output that wins is read, so that --var can stand in for it
+	readings := map[string]*stackfile.Reading{} // an overridden output is not read, so --var can replace a missing one
 	for _, v := range o.variables {
 		if v.from != nil {
 			if err := e.checkReading(o, module, *v.from); err != nil {
@@ -81,8 +81,9 @@ func (o *Options) readVariables(in *inputs, module *root.Module, e Env) error {
 	return nil
 }
 
-// declares reports whether the folder of -f declares a variable in a certain way. Only the image decides which runtime
-// reads the folder, so neither may see another declaration. module is what OpenTofu sees, or nil.
+// declares reports whether the folder of -f declares a variable for which the function is returns true. The image
+// decides whether OpenTofu or Terraform runs, and they may read different files, so Terraform's declaration must not
+// disagree. module is what OpenTofu sees, or nil.
 func (o *Options) declares(module *root.Module, name string, is func(root.Variable) bool) bool {
 	if module == nil || !is(module.Variables[name]) {
 		return false
