@@ -42,7 +42,7 @@ func (g *gate) wait() {
 // once the process has ended, since room in the pipe would let one more line through.
 func (g *gate) kill() bool {
 	select {
-	case <-g.ended: // something else has ended it, and must stay the cause of its failure
+	case <-g.ended: // it has already ended for another reason, which must remain the reported cause
 		return false
 	default:
 	}
@@ -54,8 +54,8 @@ func (g *gate) kill() bool {
 	return true
 }
 
-// isWrapper reports whether a process is a script, or has started anything but providers. Its name says nothing: an
-// image calls either runtime /captf/runtime.
+// isWrapper reports whether a process is a script, or has started anything but providers. Its name does not help,
+// because in an image both tofu and terraform are named /captf/runtime.
 func isWrapper(pid int) bool {
 	isOther := func(child int) bool { return !proc.IsPlugin(child) }
 	return proc.IsInterpreter(pid) || slices.ContainsFunc(childrenOf(pid), isOther)

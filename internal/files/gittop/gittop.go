@@ -8,8 +8,8 @@ import (
 
 // Of returns the nearest folder at or above dir that has a .git, or "". dir is absolute.
 //
-// No commit can have a file of that name. But it can have HEAD, objects and a config that names programs, and git would
-// take their folder for a repository if it searched by itself.
+// This is safer than letting git search. A commit cannot contain a .git, but it can contain a folder that git would
+// take for a bare repository, with a config that names programs to run.
 func Of(dir string) string {
 	for ; ; dir = filepath.Dir(dir) {
 		if _, err := os.Lstat(filepath.Join(dir, ".git")); err == nil {

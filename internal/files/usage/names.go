@@ -65,7 +65,7 @@ func (s *scope) addArgument(kind string, a *hclsyntax.Attribute, value cty.Value
 	}
 }
 
-// addUnlocated records that a function reads a file of whose path only the start is known, which may be "".
+// addUnlocated records that a function reads a file whose path is only partly known. start is the known beginning, or "".
 func (s *scope) addUnlocated(file hcl.Expression, start string) {
 	dir, _ := path.Split(start)
 	place, fixed := s.locate(dir)
@@ -78,7 +78,8 @@ func (s *scope) addUnlocated(file hcl.Expression, start string) {
 	}
 }
 
-// isArchivePath reports whether an expression is an attribute of an archive_file, which reads what its own arguments say.
+// isArchivePath reports whether an expression is an attribute of an archive_file. Such a path needs no record, because
+// the archive's own arguments show what it reads.
 func isArchivePath(expr hcl.Expression) bool {
 	reference, diags := hcl.AbsTraversalForExpr(expr)
 	if diags.HasErrors() || len(reference) < 2 {

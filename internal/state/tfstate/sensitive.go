@@ -46,7 +46,7 @@ func member(outer, key any) any {
 		if object, _ := unwrapped(outer).(map[string]any); object[key] != nil {
 			return object[key]
 		}
-		object, _ := outer.(map[string]any) // one that looks like a wrapper may be a real one
+		object, _ := outer.(map[string]any) // a real object may just look like the wrapper of a dynamic value
 		return object[key]
 	case float64:
 		if list, _ := unwrapped(outer).([]any); key >= 0 && key < float64(len(list)) {

@@ -28,8 +28,8 @@ const (
 	Note = "captf.io/note"
 	// Warning is what the launch has to tell whoever reviews the Job's plan.
 	Warning = "captf.io/warning"
-	// Provisional marks a plan that has read the outputs of a stack whose own plan may change them. Nobody is shown
-	// its hash. The value says so to a person.
+	// Provisional marks a plan that has read the outputs of a stack whose own plan may change them. Nobody is shown its
+	// hash. The value is a message that explains this.
 	Provisional = "captf.io/provisional"
 	// Original is the UID and the times of the Job that a launcher has created, as package original encodes them.
 	Original = "captf.io/original"

@@ -5,7 +5,8 @@ import "slices"
 // A partial apply is one that has failed, was killed or had targets. It does not replace the record of the last complete
 // apply, but it may have created resources, which the next apply must not delete by accident either.
 
-// lacksPartial returns what the inputs lack of those of a partial apply, which is f.Last, or "".
+// lacksPartial describes what this apply's inputs lack, compared with those of the partial apply f.Last. It returns ""
+// if they lack nothing.
 func (f Facts) lacksPartial() string {
 	if missed := f.missedVariables(); missed != "" {
 		return missed
@@ -19,8 +20,9 @@ func (f Facts) lacksPartial() string {
 	return f.compareFiles().Differs
 }
 
-// After returns s with what must not be forgotten of the partial applies, whose records this apply may replace. An apply
-// with targets does not look at all resources, so it also passes on what it lacks itself.
+// After returns s with the facts of the partial applies that later applies still need, since this apply may replace
+// their records. An apply with targets does not look at all resources, so it also passes on the trunk commit and the
+// typed variables that it lacks itself.
 func (s Source) After(partial []Facts, isTargeted bool) Source {
 	for _, f := range partial {
 		theirs := f.Last.Trunk

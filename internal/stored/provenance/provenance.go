@@ -1,5 +1,5 @@
 // Package provenance has the rule that keeps an apply without an approval from destroying resources because its inputs
-// be the wrong ones, such as an old checkout or another environment's variables. It makes no requests.
+// might be the wrong ones, such as an old checkout or another environment's variables. It makes no requests.
 //
 // The launcher records the [Source] of each apply, and [Compare] gives the next one a [Doubt]. The runner then lets the
 // plan decide, with [Doubt.Stop].
@@ -96,13 +96,14 @@ func Decode(text string) (s Source) {
 	return s
 }
 
-// DigestFile is the name under which captf launch hands the digest of an apply's inputs to its record, among the Job's
-// files. The digest covers secret values, which whoever may read the Job could otherwise guess at. The name starts with a
-// dot, so the runner does not copy the file into the root module.
+// DigestFile is the file in which captf launch passes the digest of an apply's inputs to its record. It is among the
+// Job's files, not in its spec, because whoever can read the digest could use it to guess secret values. The name
+// starts with a dot, so the runner does not copy the file into the root module.
 const DigestFile = ".captf.digest"
 
-// AnnotationAppliedState is an annotation of a state's first Secret. It has the chunks.Set.Version that an apply with a
-// digest has left, or that drift checks and refreshes have made of that one. Any other write leaves it behind.
+// AnnotationAppliedState is an annotation of a state's first Secret. It has the state's chunks.Set.Version after the
+// last apply with a digest, and is kept up to date by drift checks and refreshes. After any other write it no longer
+// matches the state.
 const AnnotationAppliedState = "captf.io/applied-state"
 
 // Modules maps the name of each downloaded module to a digest of its name and its files.

@@ -32,7 +32,7 @@ type Facts struct {
 	Last, Now Inputs
 	Kinship   Kinship
 	Standing  Standing
-	// Missable has those of Last.Typed that the root module would miss, unless Now has a value for them.
+	// Missable has the variables of Last.Typed whose loss would matter to the root module. Now may still have values for them.
 	Missable []string
 	// Repeats is true if the apply takes the inputs of the last one. Modules has that one's [Modules.Encode].
 	Repeats bool

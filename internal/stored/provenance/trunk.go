@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// A stack never goes back on the trunk, the branch into which work is merged. A branch that began before a colleague's
-// merge was applied lacks that colleague's resources. Only the trunk's commits count, because those of other branches
-// are squashed, amended and rebased all the time.
+// The trunk is the branch into which work is merged. An apply must not take a stack back to an older commit of it. A
+// branch that began before a colleague's merge was applied lacks that colleague's resources. Only the trunk's commits
+// count, because those of other branches are squashed, amended and rebased all the time.
 
 // Trunk is the newest commit of the trunk that an apply had. It is zero if that is not known.
 type Trunk struct {
 	Commit string `json:"commit"`
-	// Ancestors is like [Source.Ancestors]. A clone that has not fetched Commit is recognised only by these.
+	// Ancestors is like [Source.Ancestors]. If a clone has not fetched Commit, only these show that it is behind.
 	Ancestors []string `json:"ancestors,omitempty"`
 }
 
@@ -68,7 +68,7 @@ func (h History) On(t Trunk) Standing {
 		seen[commit] = true
 	}
 	switch {
-	case h.IsShallow && isCut: // even with an ancestor, to which an old branch that was merged later may lead
+	case h.IsShallow && isCut: // even if an ancestor was found: the search may have reached it through an old branch that was merged later
 		return Hidden
 	case (hasAncestor || h.Shared != "") && !h.IsRewritten:
 		return Stale
@@ -83,7 +83,7 @@ func (t Trunk) Next(s Standing, base string, before []string) Trunk {
 		if base == "" || t.descendsFrom(base) { // the clone has not fetched the trunk, or not lately
 			return t
 		}
-		// A shallow clone knows few commits, and a pipeline does not apply each one.
+		// Keep the recorded ancestors too, because a shallow clone knows few commits, and a pipeline does not apply each one.
 		before = slices.Concat(before, []string{t.Commit}, t.Ancestors)
 	}
 	before = slices.DeleteFunc(slices.Clone(before), func(commit string) bool { return commit == base })

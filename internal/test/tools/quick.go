@@ -9,7 +9,8 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
-// imageName is what our images call either runtime. A test under another name would miss a rule that depends on the name.
+// imageName is the file name of both tofu and terraform in our images. Under another name, a test would miss a rule
+// that depends on the name.
 const imageName = "runtime"
 
 // Quick takes the path of tofu or terraform, and returns a path that starts it under the name that it has in our images.

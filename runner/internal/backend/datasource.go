@@ -26,7 +26,7 @@ func OfDataSource(config map[string]json.RawMessage, getenv func(string) string)
 		s.Values["config_paths"] = string(list)
 	}
 	for key, value := range config {
-		text := s.Values[key] // a null leaves it
+		text := s.Values[key] // a null keeps this value
 		if json.Unmarshal(value, &text) != nil {
 			text = string(value)
 		}

@@ -9,8 +9,8 @@ import (
 )
 
 // Server returns a hash of the settings that tell two states with the same [Settings.Fingerprint] apart, such as the
-// endpoint of an S3 service. It takes the same arguments. The fingerprint itself cannot get these settings, because
-// stored pointers, journals and the hashes of plans depend on it.
+// endpoint of an S3 service. It takes the same arguments. These settings cannot be added to the fingerprint itself,
+// because stored pointers, journals and the hashes of plans depend on it.
 func (s *Settings) Server(configured string, getenv func(string) string) string {
 	recorded := Configured(configured)
 	value := func(key string) string { return cmp.Or(recorded.Values[key], s.Values[key]) }

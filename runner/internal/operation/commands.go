@@ -24,7 +24,7 @@ func (r Request) planCommand(s shape, file string) step.Command {
 		}
 		return a.Plan(file, true)
 	}
-	isRepeated := s.form == judgedPlan && r.Op != naming.Plan // the next command prints the same
+	isRepeated := s.form == judgedPlan && r.Op != naming.Plan // the command that follows prints the same plan again
 	return step.Command{Name: step.Plan, Args: args, Locks: true, Readable: isForPeople, Quiet: isRepeated}
 }
 

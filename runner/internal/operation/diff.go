@@ -13,7 +13,7 @@ import (
 
 const diffSubject = "the diff"
 
-// diffGuard has the run save its plan, so that a person can read it.
+// diffGuard makes the run save its plan, so that a person can read it.
 func diffGuard() guard {
 	return guard{
 		subject: diffSubject,

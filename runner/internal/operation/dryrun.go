@@ -61,7 +61,7 @@ func (c Config) Print(out io.Writer, state, asked, staleLock string) error {
 	return nil
 }
 
-// undecided returns the subjects of an operation's guards that know only after init whether they need a plan.
+// undecided returns the subjects of those guards of an operation that cannot tell before init whether they need a plan.
 func undecided(op naming.Op) (subjects []string) {
 	for _, g := range guardsOf(op) {
 		if g.finds != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// firstApplyGuard lets a stack that has not applied yet change the resources that it finds in its root module's own
-// backend only with an approval. That state may belong to a stack of another namespace or cluster, which no run can see.
+// firstApplyGuard is for a stack that has not applied yet, but finds resources in its root module's own backend. Changing
+// them needs an approval, because that state might belong to a stack of another namespace or cluster, which no run can see.
 func firstApplyGuard() guard {
 	return guard{
 		subject: "the resources of another stack",
@@ -23,8 +23,8 @@ func firstApplyGuard() guard {
 	}
 }
 
-// mayOnlyAdd is true only for the Jobs of captf launch, which alone keep a handover. The owner of any other Job may have
-// no way to approve a plan.
+// mayOnlyAdd reports whether the run must leave the existing resources alone. That holds only for the Jobs of captf
+// launch, which are recognised by their handover. The owner of any other Job might have no way to approve a plan.
 func mayOnlyAdd(o *Operation) bool {
 	return o.Found.StateMayBeForeign && o.Handover != nil && !o.Approval.isRequired()
 }

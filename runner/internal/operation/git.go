@@ -13,8 +13,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// gitGuard ends an apply or its plan if a question to git has no answer, or will have none in the apply. An approval does
-// not excuse that, because a plan does not show what a provisioner gets.
+// gitGuard ends an apply or its plan if a program of the root module asks git about the repository, and git cannot
+// answer, now or during the apply. An approval does not override this, because a plan does not show what a provisioner
+// gets from git.
 func gitGuard() guard {
 	return guard{
 		subject: "a question to git that has no answer",

@@ -15,7 +15,7 @@ import (
 // A user's script may plan with one command, and apply the saved plan with another, even in another pod. The recovery
 // then belongs to the first command, since anything that it writes later would make the plan stale.
 
-// givenPlanGuard has a plan that the user has saved read before it is applied, because the journal needs its changes. If
+// givenPlanGuard makes the run read a user's saved plan before it is applied, because the journal needs its changes. If
 // the caller's own command applies it, [Operation.PreferText] has taken them from the file.
 func givenPlanGuard() guard {
 	return guard{

@@ -35,20 +35,20 @@ func guards() []guard {
 // A guard answers two questions: does the run need a plan before it changes anything, and what is the verdict on that
 // plan? It makes no plan itself. Each of its functions may be nil.
 type guard struct {
-	// subject says what its plan is for. If the guard has finds, a dry run prints it after "to check for".
+	// subject says what the guard checks a plan for. If finds is set, a dry run prints the subject after "to check for".
 	subject string
 	// ops are the operations that it guards.
 	ops []naming.Op
 
-	// asks says what it needs of a run, going by the request alone. finds says that once init and the recovery have run,
-	// so a dry run cannot know its answer.
+	// asks returns what the guard needs of a run, going by the request alone. finds does the same after init and the
+	// recovery, so a dry run cannot know its answer.
 	asks  func(Request) need
 	finds func(context.Context, *Operation) need
 
 	// watch sets up the command that makes the plan. The function that it returns is called once that command has ended,
 	// and its error ends the run.
 	watch func(*Operation, *step.Command) (end func() error)
-	// judge gets any plan that the run makes, whoever has needed it. An error ends the run at once.
+	// judge gets every plan that the run makes, whichever guard has asked for it. An error ends the run at once.
 	judge func(context.Context, *Operation, *madePlan) (verdict, error)
 }
 
@@ -128,7 +128,7 @@ func (all verdicts) refusal(w weight) *failure.Error {
 	return nil
 }
 
-// unapproved returns the error of a run that nobody can approve, or nil.
+// unapproved returns the refusal that ends a run which has no approval and cannot ask for one, or nil.
 func (all verdicts) unapproved() error {
 	if refusal := cmp.Or(all.refusal(forbids), all.refusal(warns), all.refusal(blocks)); refusal != nil {
 		return refusal

@@ -21,8 +21,8 @@ func (r Request) isUnapprovedApply() bool {
 	return r.Op == naming.Apply && !r.Approval.isRequired()
 }
 
-// helmLockGuard has an apply save its plan after an interrupted Helm upgrade, because only a plan shows whether that has
-// left its release locked.
+// helmLockGuard makes an apply save its plan after an interrupted Helm upgrade, because only a plan shows whether that
+// has left its release locked.
 func helmLockGuard() guard {
 	return guard{subject: "a locked Helm release", ops: []naming.Op{naming.Apply}, finds: findHelmLock}
 }

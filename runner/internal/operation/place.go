@@ -70,7 +70,8 @@ func (p *placeCheck) sayUnshown() {
 	}
 }
 
-// isOn is false under wrap, where the caller decides which commands run.
+// isOn reports whether the run checks its place. Under captf-runner wrap it does not, because the caller decides which
+// commands run.
 func (p *placeCheck) isOn() bool {
 	return p.Steps.Caller == nil && recorder.CreatesOutside(p.Dir.Providers())
 }
@@ -89,8 +90,8 @@ func (p *placeCheck) isFirstApply() bool {
 	return isUnrecorded && !p.Destroys() && p.Found.LacksApply != nil && p.Found.LacksApply()
 }
 
-// comparesReleases reports whether [placement.JudgeReleases] counts. Under CAPTF nobody could approve a destroy after its
-// verdict.
+// comparesReleases reports whether the run uses [placement.JudgeReleases]. Under CAPTF it does not, because nobody
+// could approve a destroy that this check has stopped.
 func (p *placeCheck) comparesReleases() bool {
 	isHelm := func(source string) bool { return path.Base(source) == "helm" }
 	return !p.UnderCAPTF && !p.Steps.SkipsRefresh() && slices.ContainsFunc(p.Dir.Providers(), isHelm)
@@ -99,7 +100,7 @@ func (p *placeCheck) comparesReleases() bool {
 func (p *placeCheck) need(ctx context.Context) need {
 	changesResources := p.Op == naming.Apply || p.Op == naming.Destroy
 	switch {
-	case p.leastShape().isReviewed || !p.needsVerdict(ctx): // the second question may cost a command
+	case p.leastShape().isReviewed || !p.needsVerdict(ctx): // needsVerdict comes last, because it may run a command
 		return needsNothing
 	case p.wasHalted, changesResources && slices.ContainsFunc(p.Dir.Providers(), mayOpenTunnel):
 		return needsAnyPlan
@@ -152,7 +153,7 @@ func (p *placeCheck) suspect(ctx context.Context, made *madePlan) (suspicion pla
 	f := placement.Facts{Recorded: p.before.Places, Seen: p.Recorder.Places.Places(), CountsLosses: p.countsLosses()}
 	if strayed := p.before.Strayed; strayed != "" {
 		suspicion.Why = "an earlier apply may have saved the state of the wrong place (" + strayed + ")"
-	} else if f.CountsLosses || p.comparesReleases() || f.Recorded.HaveMoved(f.Seen) { // otherwise no object can matter
+	} else if f.CountsLosses || p.comparesReleases() || f.Recorded.HaveMoved(f.Seen) { // otherwise the objects cannot change the verdict
 		f.Objects, err = p.refreshedObjects(ctx, made)
 		if suspicion = placement.Judge(f); suspicion.Why == "" && p.comparesReleases() {
 			suspicion = placement.JudgeReleases(f, p.before.Installing)

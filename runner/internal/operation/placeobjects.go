@@ -19,7 +19,7 @@ import (
 // costs much less than a plan.
 func (p *placeCheck) mayHaveManyObjects(ctx context.Context) bool {
 	if secrets, inSecrets := p.Backend.(backend.Secrets); inSecrets && p.Op == naming.Apply {
-		if managed := secrets.Managed(); managed.Complete && len(managed.Addresses) == 0 { // a new stack needs no command for that
+		if managed := secrets.Managed(); managed.Complete && len(managed.Addresses) == 0 { // skip the pull for a new stack
 			return false
 		}
 	}

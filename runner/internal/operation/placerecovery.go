@@ -19,10 +19,10 @@ import (
 )
 
 // A placeCheck is also the [recovery.PlaceGuard] of its operation. It goes by the logs of the recovery's own plans, so
-// that a recovery in the right place takes no longer.
+// that the check adds no time to a recovery in the right place.
 
-// SeeJournal records the places of a first apply, which has died before it could do that. It also records if the dead
-// run may itself be why objects are missing, or why a Helm release is not the one in the state.
+// SeeJournal records the places of a first apply that died before it could record them. It also records if the dead run
+// may itself be why objects are missing, or why a Helm release is not the one in the state.
 func (p *placeCheck) SeeJournal(ctx context.Context, j journal.Journal) {
 	if !p.isOn() {
 		return

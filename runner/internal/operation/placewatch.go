@@ -21,11 +21,12 @@ import (
 //
 // The signal races with the end of the plan. If it loses, the run is judged by its events, and fails afterwards.
 
-// errHalted is the error of an apply that starts again after [placeCheck.expectVerdict].
+// errHalted is the error of an apply that was halted before its first change. The run then calls
+// [placeCheck.expectVerdict], and starts the apply again.
 var errHalted = errors.New("the apply was halted, because a provider works in a new place")
 
-// watch sets a command up to show where its providers work. Call the returned function with its outcome and its
-// error, once its state is saved. That returns the error to go on with.
+// watch prepares a command so that the run learns where its providers work. Once the command's state is saved, call end
+// with its outcome and its error, and use the error that end returns.
 func (p *placeCheck) watch(ctx context.Context, c *step.Command) (end func(step.Outcome, error) error) {
 	isPlan := c.Name == step.Plan || c.Name == step.ImportPlan
 	if !p.isOn() || !isPlan && !c.Changes {
@@ -128,9 +129,10 @@ func (p *placeCheck) judgeApplied(ctx context.Context, out step.Outcome, err err
 	return failure.New(result.ReasonWrongPlace, out.Name, errors.New(text))
 }
 
-// record records where an apply or a destroy works that is about to begin, or has ended.
+// record stores the places in which an apply or a destroy works. It is called before that command begins, or after it
+// has ended.
 func (p *placeCheck) record(ctx context.Context, hasSucceeded bool) {
-	if !p.hasPassed { // otherwise the verdict has said it
+	if !p.hasPassed { // otherwise the verdict has already said this
 		p.sayUnshown()
 	}
 	old, seen := p.Resumption.Whereabouts(), p.Recorder.Places.Places()

@@ -164,7 +164,8 @@ func (o *Operation) obtainApproval(ctx context.Context, saved reviewed, v hashMa
 
 // isWarningSeen reports whether somebody has approved a plan together with a guard's warning, or is going to see it.
 func (o *Operation) isWarningSeen(m hashMatch) bool {
-	// The rest of a plan that was approved without a warning looks the same in any place, if only deletes are left.
+	// If only deletes are left, the rest of a plan looks the same in any place. So it counts only if the unfinished plan
+	// was approved with the warning too, which its content hash shows.
 	isApproved := m.coverage == wholePlan || m.coverage == restOfPlan && o.Resumption.UnfinishedWith(m.content) != ""
 	return isApproved || o.Op == naming.Plan || o.Approval.Await > 0
 }

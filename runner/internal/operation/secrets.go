@@ -13,9 +13,9 @@ import (
 
 var generatesPassword = lazyregexp.New(`"random_password"`)
 
-// hideStoredSecrets masks the state's secrets in the error of a failed command, which may quote one that no plan has shown.
-// Only a provider makes such a secret. Reading the state may add a step, so CAPTF's dialect goes without it. So does a
-// run in place, which has no result, unless it generates a password.
+// hideStoredSecrets masks the state's secrets in the error of a failed command, which may quote one that no plan has
+// shown. Only a provider makes such a secret. Reading the state may add a step to the result, so a run that masks as
+// CAPTF does skips this. A run in place writes no result, and skips this too unless it generates a password.
 func (o *Operation) hideStoredSecrets(ctx context.Context, out step.Outcome) {
 	quotes := (out.Changes || out.Name == step.Plan) && (out.Class == runtime.FailureProvider || out.Class == runtime.FailureConfig)
 	if !quotes || o.Root.MasksAsCAPTF || o.Steps.Stop.Cause() != nil || len(o.Dir.Providers()) == 0 {
@@ -37,7 +37,7 @@ func (o *Operation) Objects(ctx context.Context) ([]tfstate.Object, error) {
 	if secrets, inSecrets := o.Backend.(backend.Reader); inSecrets {
 		ctx, cancel := timeout.AfterStep(ctx, o.Steps.Stop)
 		defer cancel()
-		stored, _ := secrets.Read(ctx) // the pull has the better error
+		stored, _ := secrets.Read(ctx) // after an error, the pull below reports a better one
 		if objects, err := tfstate.Objects(stored); err == nil {
 			return objects, nil
 		}

@@ -7,13 +7,13 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// need is what a guard needs of a run. A later value also serves each earlier one.
+// need is what a guard needs of a run. Each value also satisfies the ones before it.
 type need int
 
 const (
 	needsNothing need = iota
-	// needsAnyPlan: a plan has to be judged. The apply may make its own, which a tunnel needs: one that a data source has
-	// opened ends with the process of its plan.
+	// needsAnyPlan: a plan has to be judged, but the apply may then plan again. That is necessary if a data source opens a
+	// tunnel, because the tunnel closes when the process that made the plan ends.
 	needsAnyPlan
 	// needsSavedPlan: the run applies the plan that was judged.
 	needsSavedPlan
@@ -44,7 +44,7 @@ const (
 	savedPlan              // a plan is judged, and then applied
 )
 
-// shape says which commands a run gives, and why.
+// shape says which commands a run executes, and why.
 type shape struct {
 	form       form
 	isReviewed bool     // see [needsReview]

@@ -8,8 +8,8 @@ import "slices"
 type Configured struct {
 	// Places has the kinds [ConfiguredRegion] and [ConfiguredSubscription].
 	Places Places
-	// Unread has those of the two kinds that some provider configuration takes from where the runner cannot see it, such
-	// as a data source or a profile.
+	// Unread has those of the two kinds whose value the runner cannot see for some provider configuration, because it
+	// comes from a data source or a profile, for example.
 	Unread []string
 }
 
@@ -17,7 +17,8 @@ type Configured struct {
 // compared with each other, because either may know of a provider configuration that the other lacks.
 var configuredKinds = map[string]string{Region: ConfiguredRegion, Subscription: ConfiguredSubscription}
 
-// sourcesOf returns the kinds that can show a kind of place that the log names.
+// sourcesOf returns the kinds under which a place may be recorded: the given kind from the log, and its configured
+// counterpart, if it has one.
 func sourcesOf(kind string) []string {
 	if configured, has := configuredKinds[kind]; has {
 		return []string{kind, configured}
@@ -25,15 +26,16 @@ func sourcesOf(kind string) []string {
 	return []string{kind}
 }
 
-// Trusts reports whether a place in the log is one where a provider works. A region may only be that of STS.
+// Trusts reports whether a place in the log is one where a provider works. A logged region might be just the one in
+// which aws logs in to STS.
 func (c Configured) Trusts(kind, place string) bool {
 	hasOwnSTS := len(c.Places[ConfiguredRegion]) > 0 || slices.Contains(c.Unread, ConfiguredRegion)
 	return kind != Region || !hasOwnSTS || slices.Contains(c.Places[ConfiguredRegion], place)
 }
 
-// Unshown returns the kinds of places that a login of these providers has, and that the run cannot check: nothing has
-// shown them, or only another source than the one that the last apply has recorded. The argument seen has the places of
-// the log and of the configuration.
+// Unshown returns the kinds of places that these providers have, but that the run cannot check. Either nothing shows
+// such a place, or the last apply has recorded it from the log and now only the configuration shows it, or the reverse.
+// The argument seen has the places of the log and of the configuration.
 func (c Configured) Unshown(providers []string, recorded, seen Places) (unshown []string) {
 	for _, kind := range []string{Account, Region, Subscription} {
 		isUsed := slices.ContainsFunc(providers, func(provider string) bool { return slices.Contains(kindsOf(provider), kind) })

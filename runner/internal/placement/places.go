@@ -92,7 +92,8 @@ func (p Places) moves(now Places, ofKinds []string) (all []move) {
 	return all
 }
 
-// areAllIn reports whether p has each kind of place of a provider, and now has each of those places too.
+// areAllIn reports whether a provider still works in all the places that p has for it. It is false if p and now cannot
+// be compared for one of the provider's kinds of places.
 func (p Places) areAllIn(now Places, provider string) bool {
 	for _, kind := range loggedKindsOf(provider) {
 		shared := p.sharedSources(now, kind)
@@ -104,7 +105,7 @@ func (p Places) areAllIn(now Places, provider string) bool {
 	return IsKnown(provider)
 }
 
-// hasUnseen reports whether p has a kind of place of a provider, for which now has nothing to compare it with.
+// hasUnseen reports whether p has a place of a provider that cannot be checked, because now has no comparable place.
 func (p Places) hasUnseen(now Places, provider string) bool {
 	return slices.ContainsFunc(loggedKindsOf(provider), func(kind string) bool { return p.isUnseen(now, kind) })
 }
@@ -113,7 +114,7 @@ func (p Places) isUnseen(now Places, kind string) bool {
 	return len(p.sharedSources(p, kind)) > 0 && len(p.sharedSources(now, kind)) == 0
 }
 
-// sharedSources returns those of [sourcesOf] a kind of which both p and now have places.
+// sharedSources returns the kinds from [sourcesOf] for which both p and now have places.
 func (p Places) sharedSources(now Places, kind string) []string {
 	return slices.DeleteFunc(sourcesOf(kind), func(source string) bool { return len(p[source]) == 0 || len(now[source]) == 0 })
 }

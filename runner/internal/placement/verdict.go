@@ -128,8 +128,8 @@ func (c Create) IsUnseen(seen Places) bool {
 	return c.Places.hasUnseen(seen, providerOf(c.Address))
 }
 
-// JudgeCreates gives the verdict on a recovery. In another place it would take a create for absent, or a stranger's
-// object for that of the create. The argument objects may be nil, which only leads to more suspicion.
+// JudgeCreates gives the verdict on a recovery. In the wrong place, a recovery would conclude that a create has made
+// nothing, or would import somebody else's object. The argument objects may be nil, which only leads to more suspicion.
 func JudgeCreates(creates []Create, seen Places, objects []Object) (s Suspicion) {
 	proven := len(slices.DeleteFunc(byConfiguration(objects), func(c configuration) bool { return c.provider() != "kubernetes" || !c.isProven() }))
 	if slices.ContainsFunc(creates, func(c Create) bool { return c.IsProven && providerOf(c.Address) == "kubernetes" }) {

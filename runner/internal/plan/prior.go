@@ -10,7 +10,7 @@ func Prior(p *tfjson.Plan) []*tfjson.StateResource {
 	return resourcesOf(p.PriorState.Values.RootModule)
 }
 
-// resourcesOf returns the objects and data sources of a module, and of all modules below it. None is nil.
+// resourcesOf returns the objects and data sources of a module, and of all modules below it. The result has no nil elements.
 func resourcesOf(m *tfjson.StateModule) (all []*tfjson.StateResource) {
 	if m == nil {
 		return nil

@@ -106,8 +106,8 @@ func (h *holding) await(l *Latch, lifted <-chan struct{}) (isLifted bool, _ erro
 	}
 }
 
-// awaitLastWrite is for a closed latch whose hold is lifted. It returns why the record cannot be counted on, or nil. At
-// a stop, a write that hangs is as bad as one that fails: the first changes would begin without a record.
+// awaitLastWrite is called if the hold is lifted while a latch is still closed. It returns why the record may not be stored,
+// or nil. At a stop, a write that hangs is as bad as one that fails: the first changes would begin without a record.
 func (h *holding) awaitLastWrite(l *Latch, failed error) error {
 	if h.hasChanged.Load() || h.stop.Cause() == nil {
 		return failed

@@ -11,7 +11,7 @@ import (
 )
 
 func main() {
-	signal.Ignore(os.Interrupt, syscall.SIGTERM) // it has to last as long as the provider, whose next write would fail
+	signal.Ignore(os.Interrupt, syscall.SIGTERM) // if the filter ended before the provider, the provider's next write would fail
 	lines := bufio.NewReader(os.Stdin)
 	for {
 		line, err := lines.ReadBytes('\n')

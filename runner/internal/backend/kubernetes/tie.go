@@ -29,7 +29,7 @@ type Tie struct {
 	Location, Server string
 	// Applied is true once an apply of the stack has begun on that state.
 	Applied bool
-	// Lineage is that of the state, as long as the last run has left resources in it.
+	// Lineage is the state's lineage. It is recorded only while the state has resources, or seems to have lost them.
 	Lineage string
 }
 
@@ -93,7 +93,7 @@ func (b *Backend) CheckUnshared(ctx context.Context, kind string, wanted Tie) er
 }
 
 // isOwnPointer reports whether a Secret is this stack's. After a restore into a namespace with another name, the stack
-// has a new suffix, and only the labels show whose the old pointer is.
+// has a new suffix, and only the labels show that the old pointer belongs to it.
 func (b *Backend) isOwnPointer(secret metav1.ObjectMeta) bool {
 	hasOwnLabel := func(key string) bool { return b.labels[key] != "" && secret.Labels[key] == b.labels[key] }
 	return secret.Name == naming.StateSecret(b.suffix, 0) || hasOwnLabel(naming.LabelOwnerKind) && hasOwnLabel(naming.LabelOwnerName)

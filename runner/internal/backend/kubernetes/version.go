@@ -15,7 +15,7 @@ func (b *Backend) Version(ctx context.Context) string {
 	return b.versionFrom(ctx, first)
 }
 
-// IsAsApplied reports whether the state is known to be the one of [provenance.AnnotationAppliedState].
+// IsAsApplied reports whether the state is known to still have the version in [provenance.AnnotationAppliedState].
 func (b *Backend) IsAsApplied(ctx context.Context) bool {
 	first, _ := b.stateSecret(ctx, 0)
 	if first == nil {

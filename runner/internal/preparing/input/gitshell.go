@@ -10,14 +10,15 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// This file follows a shell's script in its order, to learn what surrounds each call of git.
+// This file walks a shell script in the order in which it runs, to learn where each call of git runs, and what the
+// script does if that call fails.
 
 // handling is what becomes of the failure of a statement.
 type handling int
 
 const (
 	unhandled handling = iota
-	handled            // a condition or a || takes another way
+	handled            // an if or a || reacts to the failure
 	ignored            // || true says that no answer is needed
 )
 
@@ -26,7 +27,7 @@ type shellState struct {
 	dir           string // the folder of the script
 	isSubstituted bool   // the output becomes a value
 	isGuarded     bool   // the script gets here only if git has answered, or if it needs a default such as ${TAG:-…}
-	cwd           string // the current folder, from the one in which the program starts; "" is that one
+	cwd           string // the current folder, relative to the one in which the program starts, which is ""
 	hasGitDir     bool   // GIT_DIR names a repository
 	hasPipefail   bool
 }
@@ -51,7 +52,8 @@ func (s *gitSearch) list(all []*syntax.Stmt, at *shellState, h handling) {
 	}
 }
 
-// branch reads statements that may not run. So they can leave another repository, but cannot prove that the script is in one.
+// branch reads statements that might not run. To be safe, a cd among them counts only if it ends in the repository
+// around the root, and not if it ends in another one.
 func (s *gitSearch) branch(all []*syntax.Stmt, at *shellState, h handling, isGuarded bool) {
 	inner := *at
 	inner.isGuarded = inner.isGuarded || isGuarded
@@ -119,8 +121,8 @@ func isTest(stmt *syntax.Stmt) bool {
 	return isTest
 }
 
-// handlingBy returns what the statement after a || makes of a failure. Within a substitution, exit ends only that, and
-// leaves the failure to whatever handles the whole substitution.
+// handlingBy returns what the statement after a || makes of a failure. Within a substitution, exit ends only the
+// substitution, and leaves the failure to whatever handles the whole substitution.
 func handlingBy(fallback *syntax.Stmt, isSubstituted bool, outer handling) handling {
 	switch c := fallback.Cmd.(type) {
 	case *syntax.Block:
@@ -307,7 +309,7 @@ func (s *gitSearch) isElsewhere(cwd string) bool {
 	return path.IsAbs(cwd) || slices.ContainsFunc(s.repositories, isAround)
 }
 
-// gitArguments returns the words after git, if a command starts that, perhaps through a program such as env.
+// gitArguments returns the words after git if a command starts git, directly or through a program such as env.
 func gitArguments(words []string) (args []string, isGit bool) {
 	i := slices.IndexFunc(words, func(word string) bool { return path.Base(word) == "git" })
 	if i == 0 || i > 0 && slices.Contains([]string{"command", "env", "exec", "nice", "sudo", "timeout", "xargs"}, programOf(words)) {

@@ -22,7 +22,7 @@ type gitCall struct {
 	args []string // after the word git; an unknown part is written as $_
 	// isSubstituted is true if a shell takes the output as a value, and so takes a failure as an empty answer.
 	isSubstituted bool
-	// isForeseen is true if the program has another way on for a failure, or gets there only inside a repository.
+	// isForeseen is true if the program handles a failure of the call, or makes the call only inside a repository.
 	isForeseen bool
 	// isElsewhere is true if the call is about another repository than the one around the root: one that the program
 	// has made, or one at an absolute path.
@@ -40,7 +40,8 @@ var questionCommands = strings.Fields("rev-parse rev-list describe log show bran
 // command returns the command of git, such as describe, or "" if the call needs no repository around the root.
 func (c gitCall) command() string { return questionIn(c.args, "") }
 
-// isQuestion reports whether a shell would take an empty answer from git about the repository around its folder.
+// isQuestion reports whether the call asks about the repository around its folder, and a shell would take its failure
+// as an empty answer.
 func (c gitCall) isQuestion() bool {
 	return c.isSubstituted && !c.isForeseen && !c.isElsewhere && slices.Contains(questionCommands, c.command())
 }
@@ -70,7 +71,7 @@ type gitSearch struct {
 
 	calls        gitCalls
 	mentionsGit  bool     // the word is anywhere in those texts
-	repositories []string // the folders in which git has made one
+	repositories []string // the folders in which the scripts create a repository
 	knowsTop     bool
 }
 
@@ -142,7 +143,7 @@ func (s *gitSearch) visit(script string, from shellState) bool {
 }
 
 var (
-	// recipe matches a line that make gives to a shell, and ofMake what make takes out of it first.
+	// recipe matches a line that make gives to a shell. ofMake matches make's own syntax in such a line.
 	recipe = lazyregexp.New(`(?m)^\t.*`)
 	ofMake = lazyregexp.New(`^\t[@+-]*|\$(\$)|\$[({][^)}]*[)}]`)
 	// quoted matches a string in another language that has a command line of git.

@@ -8,19 +8,19 @@ import (
 	"unicode"
 )
 
-// From version 6.70, the aws provider truncates a logged request at 1,024 bytes, and a response at 4,096. A long policy
-// then hides the name of its role, and a long task definition its ARN. But after a create, the provider reads the new
-// object, and that request is short. This file completes a receipt from it.
+// From version 6.70, the aws provider truncates a logged request at 1,024 bytes, and a response at 4,096. The name of a
+// long policy's role is then cut off, and so is the ARN of a long task definition. But after a create, the provider
+// reads the new object, and that request is short. This file takes the missing identifiers from it.
 
-// awsReads says in which fields the read of a new object names it, for the types whose create has other fields.
+// awsReads has the fields by which a read request names a new object, for the types whose create uses other fields.
 var awsReads = map[string]template{
 	"aws_ecs_service":         "{cluster}{~name=services.*}{arn=services.*}",
 	"aws_ecs_task_definition": "{arn=taskDefinition}",
 	"aws_lambda_function":     "{function_name=/functions}",
 }
 
-// completeFromRead is called with each request. If that is the first read of the object of an accepted call with a
-// truncated body, it passes the call's receipt on again, with what the request has added.
+// completeFromRead is called with each request. It looks for the first read of an object whose accepted create had a
+// truncated body. It then passes the receipt of that create on again, with the identifiers that the read has added.
 func (a *awsReader) completeFromRead(f map[string]string) {
 	c := a.cut[f["tf_req_id"]]
 	if c == nil || !c.isReadBy(actionOf(f)) {
@@ -69,8 +69,9 @@ func (c *awsCall) noteRead(request body) {
 	}
 }
 
-// noteUnconfirmed keeps the ID and the ARN from a response, until the provider reads an object by them. It is for a
-// type that is not in [awsTypes], whose response may name the source of a copy, if the log has truncated the request.
+// noteUnconfirmed sets the ID and the ARN of a response aside, until the provider confirms them by reading that object.
+// It is for a truncated request of a type that is not in [awsTypes]. The response might then just repeat an identifier
+// from the missing part, such as the source of a copy.
 func (c *awsCall) noteUnconfirmed(answer body, noun string) {
 	c.unconfirmed = Attributes{}
 	for _, attribute := range []string{"id", "arn"} {

@@ -18,7 +18,7 @@ type awsCall struct {
 	name        string // the object's name, which is used if the log masks its ARN
 	sent        string // the request's body, to recognise values that the response only echoes
 	sentIsCut   bool   // the log has truncated that body
-	// unconfirmed has identifiers from the response that may only echo the truncated part of the request.
+	// unconfirmed has identifiers from the response that might just repeat the missing part of the request.
 	unconfirmed Attributes
 }
 
@@ -129,7 +129,7 @@ func (a *awsReader) answered(f map[string]string) {
 		return
 	}
 	answer, isCut := readBody(f["http.response.body"], c.action)
-	// PutTargets reports a failure with HTTP status 200. Only such an answer can be long.
+	// PutTargets reports a failure with HTTP status 200. Only a failure is long enough to be truncated.
 	if c.action == "PutTargets" && (answer.get("ErrorCode") != "" || isCut) {
 		return
 	}
@@ -147,8 +147,8 @@ func (a *awsReader) answered(f map[string]string) {
 func (c *awsCall) noteResponse(answer body) {
 	noun, isCreate := strings.CutPrefix(c.action, "Create")
 	_, listed := awsTypes[c.kind]
-	// The ARN is found by its name alone, so it may be that of a nested object, such as a role. Only a whole request
-	// would show that.
+	// The ARN is found by the name of its field alone, so it might be that of a nested object, such as a role. Only the
+	// complete request would show that, so ignore nested objects if the request is truncated.
 	withARN := answer
 	if c.sentIsCut {
 		withARN = answer.ownFields()

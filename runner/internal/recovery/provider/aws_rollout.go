@@ -7,8 +7,8 @@ const ecsService = "aws_ecs_service"
 // ecsServiceStatus says whether a service has reached its steady state.
 //
 // The log usually truncates a service within its long list of events. That list follows the deployments and the
-// desiredCount, and hides the service's runningCount and status. The primary deployment has a runningCount too. The
-// status may be missed, because the provider returns no service that is not ACTIVE.
+// desiredCount, and hides the service's runningCount and status. The runningCount of the primary deployment is used
+// then. A missing status does no harm, because the provider returns no service that is not ACTIVE.
 func ecsServiceStatus(service *element) Status {
 	if service.shows("status") && service.get("status") != "ACTIVE" {
 		return Status{}
@@ -68,8 +68,8 @@ func autoscalingStatus(group *element) Status {
 	}
 	desired := max(group.count("DesiredCapacity"), group.count("MinSize"))
 	unit := group.get("DesiredCapacityType")
-	// A truncated group may hide healthy instances, or that it counts in another unit. Its count would then stay too low
-	// for ever, whereas the start of an instance ends.
+	// The missing part of a truncated group might have healthy instances, or name another unit. The count would then stay
+	// too low for ever. Waiting for an instance that is starting is safe even without the unit, because that wait ends.
 	isCounted := group.shows("Instances") && (group.shows("DesiredCapacityType") || isStarting)
 	switch {
 	case unit != "" && unit != "units": // such as vcpu, which the answer does not give for an instance

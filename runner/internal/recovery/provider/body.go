@@ -41,8 +41,8 @@ func (b body) add(name string, added field) {
 	}
 }
 
-// ownFields returns the body without the fields of nested objects. Only the rest of a truncated body can be trusted:
-// its least nested Name may be that of an HTTP header, while the object's own Name is in the part that is missing.
+// ownFields returns the body without the fields of nested objects. In a truncated body, nested fields cannot be trusted: the
+// least nested Name might be that of an HTTP header, while the object's own Name is in the part that is missing.
 func (b body) ownFields() body {
 	own := maps.Clone(b)
 	maps.DeleteFunc(own, func(_ string, f field) bool { return !f.own })

@@ -61,7 +61,7 @@ func (e *element) get(path string) string {
 	return found[0].text
 }
 
-// shows reports whether the log shows all that a member of e holds, or that e has no such member.
+// shows reports whether truncation has hidden nothing of a member of e: the member is complete, or is known to be absent.
 func (e *element) shows(member string) bool {
 	found := e.all(member)
 	return e.whole || len(found) == 1 && found[0].whole
@@ -101,7 +101,7 @@ func (e *element) readJSON(d *json.Decoder) bool {
 			if child.readJSON(d) {
 				continue
 			}
-			if len(child.children) == 0 { // the text may have ended before it, so it must not count as an item of a list
+			if len(child.children) == 0 { // the log may be cut off before this child, so it must not count as an item of a list
 				e.children = e.children[:len(e.children)-1]
 			}
 			return false

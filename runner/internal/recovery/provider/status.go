@@ -77,7 +77,7 @@ type statusRule struct {
 	key      string        // the field with the object's globally unique ID
 	marker   string        // a field that tells this type from other services' objects, if key does not name the service
 	name     string        // the field with the resource's ID or name, which is used if the log masks key
-	asked    string        // the field of the request that names the object, unless that is called as name is
+	asked    string        // the field of the request that names the object, if it differs from name
 	awaited  []string      // the object is only ready once one of these fields is set
 	// rollout takes the place of member for a type that is ready once enough of its tasks or machines run.
 	rollout func(object *element) Status

@@ -8,16 +8,17 @@ import (
 	"github.com/captf/captf-runner/internal/stored/journal"
 )
 
-// While a provisioner runs, any save of the state has its object as complete. So the runtime is held at the start of a
-// provisioner until the stored journal marks that object as provisioning. That would be one write after the other for
-// each instance of a resource with count or for_each.
+// While a provisioner runs, any save of the state shows its object as complete. So the runtime is held at the start of
+// a provisioner until the stored journal marks that object as provisioning. With count or for_each, every instance
+// would wait for a write of its own.
 //
-// So while the provisioners of a resource are running, a busy journal also marks its other instances ahead. A mark
-// counts only for an object that the state has, and the state has no object whose create has not begun. Only logical
-// resources, such as terraform_data, are marked ahead. A recovery repeats those, but would have to replace a real object.
+// To avoid that, while the provisioners of a resource are running, a busy journal marks its other instances in advance.
+// An early mark does no harm to an instance whose create has not begun, because marks count only for objects in the
+// state. Only logical resources, such as terraform_data, are marked in advance: a recovery can repeat those, but would
+// have to replace a real object.
 
-// markAheadTime is how long after a provisioner has run the other instances of its resource are marked ahead. It covers
-// the saves of the state between two provisioners.
+// markAheadTime is how long the other instances of a resource are still marked in advance after one of its provisioners
+// has run. It covers the saves of the state between two provisioners.
 const markAheadTime = time.Second
 
 // provisionerMarks knows which provisioners may start without a write of the journal.
@@ -26,7 +27,7 @@ type provisionerMarks struct {
 	stored  map[string]bool      // the addresses that both the stored journal and any write under way mark
 }
 
-// prepare adds the marks ahead to a snapshot that is about to be written.
+// prepare marks instances in advance, in a snapshot that is about to be written.
 func (m *provisionerMarks) prepare(run *journal.Run) {
 	if len(m.lastRan) == 0 {
 		return
@@ -45,7 +46,8 @@ func (m *provisionerMarks) prepare(run *journal.Run) {
 
 func (m *provisionerMarks) noteRunning(at string) { m.lastRan[address.WithoutKeys(at)] = time.Now() }
 
-// mayMarkAhead leaves out a replacement whose new object a recovery could not tell from the old one.
+// mayMarkAhead reports whether an entry may be marked in advance. A replacement may not, if a recovery could not tell
+// its new object from the old one.
 func mayMarkAhead(e journal.Entry) bool {
 	return e.StateOnly() && e.Status != journal.Created && !e.Failed && !e.Stopped && (!e.Replaces || e.OldID != "")
 }
@@ -71,7 +73,7 @@ func (r *recording) seeProvisioner(at string) {
 	}
 }
 
-// noteMarks takes the entries that the stored journal is known to have.
+// noteMarks remembers the marks of the entries that the stored journal is known to have.
 func (r *recording) noteMarks(stored []journal.Entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 // workspace that a shim gives that runtime, or "".
 func (l *Location) ChooseInitialised(ctx context.Context, dir *workdir.Dir, ask func(context.Context) string) error {
 	l.dir, l.from.Dir = dir, dir
-	l.selected = l.from.Selected() // first, so that the check notices a change while the shim answers
+	l.selected = l.from.Selected() // before ask, so that CheckStillSelected notices a change during that call
 	l.from.Workspace = cmp.Or(ask(ctx), l.selected)
 	choice, err := l.from.Initialised()
 	if err == nil {
@@ -27,8 +27,8 @@ func (l *Location) ChooseInitialised(ctx context.Context, dir *workdir.Dir, ask 
 }
 
 // CheckStillSelected returns an error if another command has selected another workspace since
-// [Location.ChooseInitialised]. The bare runtime reads the selection only once, and the runner's later commands must not
-// apply its variables to that other state.
+// [Location.ChooseInitialised]. The runtime on its own reads the selection only once, but the runner starts it several
+// times, and must not apply this command's variables to that other state.
 func (l *Location) CheckStillSelected() error {
 	if now := l.from.Selected(); now != l.selected {
 		return fmt.Errorf("another command has selected the workspace %q since this one began: commands that run at once need TF_WORKSPACE", now)

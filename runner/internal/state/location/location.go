@@ -53,7 +53,7 @@ type Location struct {
 	dir       *workdir.Dir
 	beside    *backend.Settings // the settings for the run's Secrets, if the root module keeps its own backend
 	proxy     *locking.Proxy    // nil unless the root module keeps its own backend
-	lineage   string            // that of the pointer to an own backend, as the run has found it
+	lineage   string            // the lineage that the pointer had when the run began; only for an own backend
 	selection selection
 	selected  string // what the folder or TF_WORKSPACE selected when [Location.ChooseInitialised] was called
 }

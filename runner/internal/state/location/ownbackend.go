@@ -78,7 +78,7 @@ func (l *Location) tie(ctx context.Context, applies bool) error {
 	if err := l.point(ctx, found, wanted); err != nil {
 		return err
 	}
-	// Two stacks may have got here at once. Each looks after its own write, so at least one sees the other.
+	// Two stacks may have got here at once. Each checks again after it has written its pointer, so at least one sees the other.
 	shared := l.checkUnshared(ctx)
 	if shared == nil {
 		return nil

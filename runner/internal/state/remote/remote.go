@@ -63,7 +63,7 @@ func sourcesOf(shown *tfjson.Plan, file string) (sources []source) {
 			sources = append(sources, s)
 		}
 	}
-	before, _, _ := runtime.PlannedStates(file) // an encrypted plan leaves the old values to replacedBy
+	before, _, _ := runtime.PlannedStates(file) // if the plan is encrypted, only replacedBy finds the old values
 	if !mentionsSource().Match(before) {
 		return sources
 	}
@@ -76,7 +76,7 @@ func sourcesOf(shown *tfjson.Plan, file string) (sources []source) {
 	return sources
 }
 
-// mentionsSource spares the parsing of a state that has no such data source.
+// mentionsSource avoids parsing a state that has no such data source.
 var mentionsSource = lazyregexp.New(dataSource)
 
 // storedSource decodes a data source in a state, which stores an attribute of a dynamic type beside that type.

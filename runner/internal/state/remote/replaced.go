@@ -16,7 +16,8 @@ import (
 const gap = "\x00"
 
 // replacedBy returns the values that the plan replaces by one of the secrets. A refresh or a failed apply saves a data
-// source's new values, while the resources still have the old ones. Then only its position tells an old secret.
+// source's new values, while the resources still have the old ones. An old secret can then be recognised only by its
+// position.
 func replacedBy(secrets []string, p *tfjson.Plan) (old []string) {
 	var pairs []string
 	for _, secret := range slices.SortedFunc(slices.Values(secrets), func(a, b string) int { return cmp.Compare(len(b), len(a)) }) {
@@ -40,7 +41,7 @@ func replacedBy(secrets []string, p *tfjson.Plan) (old []string) {
 		}
 		var found []string
 		eachChanged(c.Before, c.After, func(before, after string) { found = append(found, inGaps(before, toGaps.Replace(after))...) })
-		if found != nil { // a value that stays has only moved, as in a list that has got a new element
+		if found != nil { // a value that is still there afterwards has only moved, as in a list with a new element
 			after, _ := json.Marshal(c.After) // cannot fail for what was read as JSON
 			old = append(old, slices.DeleteFunc(found, func(value string) bool { return strings.Contains(string(after), `"`+inJSON(value)+`"`) })...)
 		}
@@ -95,7 +96,7 @@ func inGaps(text, pattern string) (values []string) {
 		}
 		if end >= 0 {
 			value := rest[:end]
-			var decoded string // a diff takes JSON apart
+			var decoded string // a diff shows JSON decoded, so that is the form to mask
 			_ = json.Unmarshal([]byte(`"`+value+`"`), &decoded)
 			values, text = append(values, cmp.Or(decoded, value)), rest[end:]
 		}

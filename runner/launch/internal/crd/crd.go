@@ -57,8 +57,8 @@ func judge(answer error) (terminating, known bool) {
 	return false, fromNamespace || fromWebhook || apierrors.IsInvalid(answer)
 }
 
-// findResource returns the resource of an object's kind, or nil if the API server has no such kind. A CRD outlasts
-// its objects, so an object of such a kind is not waiting for its finalizer in this cluster.
+// findResource returns the resource of an object's kind, or nil if the API server has no such kind. A CRD is removed
+// only after all its objects, so if the kind is unknown, the object is not being deleted with its CRD here.
 func findResource(ctx context.Context, client rest.Interface, object corev1.ObjectReference) (*metav1.APIResource, error) {
 	// Ask for the groups first. The 404 for an unknown group looks like that of a load balancer without a server.
 	var groups metav1.APIGroupList
