@@ -19,7 +19,7 @@ type limit struct {
 	typed []string // what a person has named: the paths of Options.Include, and a root that lies outside top
 }
 
-// limitKey holds the arguments of [repo.Limit], as the key of its cached result.
+// limitKey has everything that the result of [repo.Limit] depends on, so that root modules can share a cached result.
 type limitKey struct {
 	top, stackDir string
 	isInStackDir  bool
