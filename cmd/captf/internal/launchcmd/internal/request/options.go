@@ -168,7 +168,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 		f.DurationVar(&o.answerTimeout, "answer-timeout", defaultAnswerTimeout, "how long the Job waits for your answer, in addition to --deadline; no answer means no")
 	}
 	if o.changes() || o.op == naming.Recover {
-		f.Func("on-unknown", "what to do if the object of a killed create cannot be searched for; by default the run asks, unless a repeat is safe; the `choice` stop always asks, and continue can make a token or a key twice", o.onUnknown.Set)
+		f.Func("on-unknown", "what to do if a create was interrupted and the runner cannot look up whether its resource exists; by default the run asks you, unless it is safe to repeat the create; the `choice` is stop (always ask) or continue (warn and go on, which can create a resource such as a token or a key twice)", o.onUnknown.Set)
 	}
 	if o.op == naming.Apply || o.op == naming.Plan {
 		f.BoolVar(&o.recorded, "recorded", false, "take the root and the variables of the last apply, to undo drift")
@@ -176,7 +176,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	switch o.op {
 	case naming.Apply:
 		f.BoolVar(&o.guardDeletes, "guard-deletes", false, "apply nothing that deletes or replaces a resource")
-		f.BoolVar(&o.adoptByName, "adopt-by-name", false, "say that nobody else makes objects with the names in this root: after a kill, an apply without an approval takes an object with the planned name, and overwrites its values and passwords; it takes an old object too, unless it can read its age")
+		f.BoolVar(&o.adoptByName, "adopt-by-name", false, "after a kill, let an apply without an approval import the resource that has the planned name, and overwrite its values and passwords; use it only if nobody else creates resources with the names in this root module; it also imports a resource from before the killed run, unless it can read when that resource was created")
 		f.BoolVar(&o.checkpoint, "checkpoint", true, "save the state after every resource")
 		f.BoolVar(&o.diff, "diff", true, "plan first, and print and keep the diff; false saves time if no approval needs a plan")
 		f.BoolVar(&o.receipts, "receipts", true, "read the providers' debug log for proof of what the apply has created, and to see where they work; false also turns off the check for a login to the wrong account or cluster")
