@@ -49,6 +49,15 @@ func TestNoJobStartsIfOnlyTheTemplateNamesTheModule(t *testing.T) {
 	m.starts(naming.Apply)
 }
 
+func TestRootWithoutItsSourceCanStillBeDestroyed(t *testing.T) {
+	m := manage(t)
+	m.render()
+	m.run(naming.Apply, jobtest.Succeeded)
+	m.spec.Template.Module = "/modules/network"
+	m.spec.Schedule.Deleting = true
+	m.starts(naming.Destroy)
+}
+
 func TestObjectThatWasAppliedWithAnUndeclaredVariableStaysReady(t *testing.T) {
 	m := manage(t)
 	m.spec.Variables = map[string]json.RawMessage{"size": []byte("3")}

@@ -69,6 +69,28 @@ func (d *Document) Remove(addresses map[string]bool) {
 	}
 }
 
+// RemoveNamesakes removes every other object, even a deposed one, that has the same provider configuration, kind and ID
+// as an object at one of these addresses. The function kind returns one name for the types that manage the same objects.
+func (d *Document) RemoveNamesakes(addresses map[string]bool, kind func(resourceType string) string) {
+	nameOf := func(r *resource, i object) [3]string {
+		var attributes object
+		_ = json.Unmarshal(i["attributes"], &attributes) // the ID is then empty
+		return [3]string{cmp.Or(i.text("provider"), r.fields.text("provider")), r.mode + kind(r.fields.text("type")), attributes.text("id")}
+	}
+	isKept := func(r *resource, i object) bool { return i["deposed"] == nil && addresses[r.addressOf(i)] }
+	taken := map[[3]string]bool{}
+	for _, r := range d.resources {
+		for _, i := range r.instances {
+			if isKept(r, i) {
+				taken[nameOf(r, i)] = true
+			}
+		}
+	}
+	for _, r := range d.resources {
+		r.instances = slices.DeleteFunc(r.instances, func(i object) bool { return len(taken) > 0 && taken[nameOf(r, i)] && !isKept(r, i) })
+	}
+}
+
 // Taint marks the objects at these addresses as a runtime does after a failed provisioner.
 func (d *Document) Taint(addresses map[string]bool) {
 	for at, i := range d.current() {
