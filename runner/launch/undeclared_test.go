@@ -4,7 +4,11 @@ package launch
 
 import (
 	"encoding/json"
+	"fmt"
+	"strings"
 	"testing"
+
+	corev1 "k8s.io/api/core/v1"
 	"time"
 
 	"github.com/captf/captf-runner/internal/test/jobtest"
@@ -49,13 +53,17 @@ func TestNoJobStartsIfOnlyTheTemplateNamesTheModule(t *testing.T) {
 	m.starts(naming.Apply)
 }
 
-func TestRootWithoutItsSourceCanStillBeDestroyed(t *testing.T) {
+func TestAppliedRootWithoutItsSourceStaysUsable(t *testing.T) {
 	m := manage(t)
 	m.render()
-	m.run(naming.Apply, jobtest.Succeeded)
 	m.spec.Template.Module = "/modules/network"
-	m.spec.Schedule.Deleting = true
-	m.starts(naming.Destroy)
+	for _, desired := range []Desired{{Op: naming.Destroy}, {Op: naming.Drift, UseApplied: true}, {Op: naming.Apply}} {
+		o := observation{Object: m.object.id, Desired: desired, Template: m.spec.Template}
+		_, _, err := o.order(corev1.ObjectReference{}, Decision{Attempt: 1}, m.spec.Files, 1)
+		if isRefused := strings.Contains(fmt.Sprint(err), "set Root.Source"); isRefused != (desired.Op == naming.Apply) {
+			t.Errorf("%+v: %v", desired, err)
+		}
+	}
 }
 
 func TestObjectThatWasAppliedWithAnUndeclaredVariableStaysReady(t *testing.T) {
