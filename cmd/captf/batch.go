@@ -228,7 +228,7 @@ func (b *batch) ended(t task, among *launchcmd.Among, err error, code int) event
 		if missing, ok := errors.AsType[missingValue](err); ok {
 			r.Next = b.line(slices.Concat([]string{"launch", "apply", missing.stack}, b.global))
 		}
-		r.Next = cmp.Or(r.Next, again)
+		r.Next = cmp.Or(r.Next, launchcmd.AdvisedPlan(err), again)
 		return t.reaches(schedule.Failed, r)
 	}
 	r.Hash, r.HasChanges, r.ChangesOutputs = among.Hash, among.HasChanges, among.ChangesOutputs

@@ -132,6 +132,16 @@ func TestFailureSkipsOnlyTheReaders(t *testing.T) {
 	w.start("launch recover net dns -o json").ends(0).wantOutcomes(t, "net:succeeded dns:succeeded")
 }
 
+func TestStackThatLacksAnApprovalIsSentToItsPlan(t *testing.T) {
+	w := newWorkshop(t, "net: {require-approval: true}\ndns:")
+	c := w.start("launch apply --all --auto-approve -o json")
+	c.end("dns", jobtest.Succeeded)
+	rows := c.ends(4).wantOutcomes(t, "net:failed dns:applied")
+	if next := rows["net"].Next; !strings.Contains(next, " launch plan net ") || strings.Contains(next, "--auto-approve") {
+		t.Errorf("the next command is %s", next)
+	}
+}
+
 func TestRepeatedCommandFinishesTheRest(t *testing.T) {
 	w := newWorkshop(t, networkAndApps+"\nother:")
 	line := "launch apply -o json"

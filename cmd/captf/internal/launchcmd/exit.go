@@ -29,3 +29,10 @@ func failed(err error) error {
 	}
 	return cmdline.Exit{Code: result.ExitFailed, Err: err}
 }
+
+// AdvisedPlan returns the command that makes the plan to approve, if a launch was refused for lack of an approval.
+// Otherwise it returns "".
+func AdvisedPlan(err error) string {
+	plan, _ := errors.AsType[request.PlanFirst](err)
+	return string(plan)
+}

@@ -40,7 +40,7 @@ func (r *Request) CheckApproval(ctx context.Context, d launch.Desired) error {
 	}
 	stored, err := r.requirement().Read(ctx)
 	if stored != "" || r.requiresApproval {
-		return fmt.Errorf("%w: %s", ErrUnapproved, r.howToApprove(d.Op))
+		return fmt.Errorf("%w: %w", ErrUnapproved, r.howToApprove(d.Op))
 	}
 	return err
 }
@@ -48,10 +48,15 @@ func (r *Request) CheckApproval(ctx context.Context, d launch.Desired) error {
 // isReviewed reports whether somebody has read the plan of d, or will be asked to.
 func isReviewed(d launch.Desired) bool { return d.Approval.ExpectPlan != "" || d.Approval.Await > 0 }
 
-// howToApprove returns advice that ends with the command that makes the plan to approve.
-func (r *Request) howToApprove(op naming.Op) string {
-	command := relaunch.Of(launch.Run{Op: op}, r.Command())
-	return "answer on a terminal without --auto-approve, or give --approve with the hash that this prints: " + r.line(command.Plan())
+// PlanFirst is the advice of a refusal for lack of an approval. Its value is the command that makes the plan to approve.
+type PlanFirst string
+
+func (p PlanFirst) Error() string {
+	return "answer on a terminal without --auto-approve, or give --approve with the hash that this prints: " + string(p)
+}
+
+func (r *Request) howToApprove(op naming.Op) PlanFirst {
+	return PlanFirst(r.line(relaunch.Of(launch.Run{Op: op}, r.Command()).Plan()))
 }
 
 // takeRequirement checks a new request against the stack's requirement of approvals, and handles the flag

@@ -48,7 +48,7 @@ func (r *Request) checkUnlisted(ctx context.Context, e Env, in inputs) (warning 
 		remedy = "in that case fetch the commit that it has applied, and repeat this command"
 	}
 	if isUnreviewedApply(r.Object.desired) {
-		return "", cmdline.Exit{Code: result.ExitPerson, Err: fmt.Errorf("%s; %s; otherwise %w: %s", warning, remedy, ErrUnreviewed, r.howToApprove(naming.Apply))}
+		return "", cmdline.Exit{Code: result.ExitPerson, Err: fmt.Errorf("%s; %s; otherwise %w: %w", warning, remedy, ErrUnreviewed, r.howToApprove(naming.Apply))}
 	}
 	e.Say("warning: %s; %s", warning, remedy)
 	return warning, nil

@@ -67,7 +67,7 @@ func (r *Request) checkUnrecordedDestroy(in inputs) error {
 	if d := r.Object.desired; d.Op != naming.Destroy || isReviewed(d) || !in.OwnBackend {
 		return nil
 	}
-	return cmdline.Exit{Code: result.ExitPerson, Err: fmt.Errorf("no apply is recorded, and the backend may hold another stack's resources: %w: %s",
+	return cmdline.Exit{Code: result.ExitPerson, Err: fmt.Errorf("no apply is recorded, and the backend may hold another stack's resources: %w: %w",
 		ErrUnreviewed, r.howToApprove(naming.Destroy))}
 }
 
