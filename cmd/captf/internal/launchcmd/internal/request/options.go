@@ -176,7 +176,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	switch o.op {
 	case naming.Apply:
 		f.BoolVar(&o.guardDeletes, "guard-deletes", false, "apply nothing that deletes or replaces a resource")
-		f.BoolVar(&o.adoptByName, "adopt-by-name", false, "after a kill, let an apply without an approval import the resource that has the planned name, and overwrite its values and passwords; use it only if nobody else creates resources with the names in this root module; it also imports a resource from before the killed run, unless it can read when that resource was created")
+		f.BoolVar(&o.adoptByName, "adopt-by-name", false, "after a kill, let an apply without an approval import the resource that has the planned name, even an old one whose age cannot be read, and overwrite its values and passwords; use it only if nobody else creates resources with the names in this root module")
 		f.BoolVar(&o.checkpoint, "checkpoint", true, "save the state after every resource")
 		f.BoolVar(&o.diff, "diff", true, "plan first, and print and keep the diff; false saves time if no approval needs a plan")
 		f.BoolVar(&o.receipts, "receipts", true, "read the providers' debug log for proof of what the apply has created, and to see where they work; false also turns off the check for a login to the wrong account or cluster")
