@@ -191,6 +191,10 @@ func TestUpgradeFromTheAbsolutePath(t *testing.T) {
 			if o := today("plan", "--plan-key-file", f.PlanKey(t)); o.Result.Plan.Replace != 1 {
 				t.Errorf("docs/upgrading.md warns of a replacement that is not planned\n%s", o)
 			}
+			// The older runner cannot use today's list of installed modules, and no Job inherits one.
+			if err := os.RemoveAll(f.Dir + "/work/.terraform"); err != nil {
+				t.Fatal(err)
+			}
 			f.Write(t, "path.tf", `output "module_path" { value = "`+f.Dir+`/work/.terraform/modules" }`)
 			harness.WantChanges(t, older("apply"), result.Changes{})
 			harness.WantChanges(t, today("apply"), result.Changes{})
