@@ -62,6 +62,11 @@ func (r *resource) addressOf(instance object) string {
 	return address.Instance(r.address, instance["index_key"])
 }
 
+// providerOf returns the provider configuration of an instance, which has one of its own if the provider has for_each.
+func (r *resource) providerOf(instance object) string {
+	return cmp.Or(instance.text("provider"), r.fields.text("provider"))
+}
+
 // Remove removes the objects at these addresses from the state, except deposed ones.
 func (d *Document) Remove(addresses map[string]bool) {
 	for _, r := range d.resources {
@@ -72,10 +77,13 @@ func (d *Document) Remove(addresses map[string]bool) {
 // RemoveNamesakes removes every other object, even a deposed one, that has the same provider configuration, kind and ID
 // as an object at one of these addresses. The function kind returns one name for the types that manage the same objects.
 func (d *Document) RemoveNamesakes(addresses map[string]bool, kind func(resourceType string) string) {
+	if len(addresses) == 0 {
+		return
+	}
 	nameOf := func(r *resource, i object) [3]string {
 		var attributes object
 		_ = json.Unmarshal(i["attributes"], &attributes) // the ID is then empty
-		return [3]string{cmp.Or(i.text("provider"), r.fields.text("provider")), r.mode + kind(r.fields.text("type")), attributes.text("id")}
+		return [3]string{r.providerOf(i), r.mode + kind(r.fields.text("type")), attributes.text("id")}
 	}
 	isKept := func(r *resource, i object) bool { return i["deposed"] == nil && addresses[r.addressOf(i)] }
 	taken := map[[3]string]bool{}
@@ -87,7 +95,7 @@ func (d *Document) RemoveNamesakes(addresses map[string]bool, kind func(resource
 		}
 	}
 	for _, r := range d.resources {
-		r.instances = slices.DeleteFunc(r.instances, func(i object) bool { return len(taken) > 0 && taken[nameOf(r, i)] && !isKept(r, i) })
+		r.instances = slices.DeleteFunc(r.instances, func(i object) bool { return taken[nameOf(r, i)] && !isKept(r, i) })
 	}
 }
 

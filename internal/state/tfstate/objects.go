@@ -43,7 +43,7 @@ func Objects(state []byte) (all []Object, err error) {
 		for _, i := range r.instances {
 			all = append(all, Object{
 				Address: r.addressOf(i), Deposed: i.text("deposed"), Data: r.mode == "data", Attributes: i["attributes"], ProviderInstance: i.text("provider"),
-				Provider: cmp.Or(i.text("provider"), r.fields.text("provider")), dependencies: i["dependencies"],
+				Provider: r.providerOf(i), dependencies: i["dependencies"],
 				Type: r.fields.text("type"), sensitive: i["sensitive_attributes"],
 				format:      r.fields.text("provider") + i.text("provider") + string(i["schema_version"]) + "/" + cmp.Or(string(i["identity_schema_version"]), "0"),
 				hasIdentity: cmp.Or(string(i["identity"]), "null") != "null",
